@@ -7,12 +7,16 @@ import org.apache.kafka.server.util.Scheduler;
 
 import io.rackspan.metadata.RackRules;
 
+import com.sun.management.ThreadMXBean;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 import static io.rackspan.cluster.ElectableWatch.PERIOD_MS;
@@ -63,6 +67,25 @@ final class ElectableWatchTest {
         RackRules rules = mock(RackRules.class);
         when(rules.level()).thenReturn((short) level);
         watch.begin(waiters, rules);
+    }
+
+    @Test
+    void aRequestThatWaitsOnNoPartitionAllocatesNothingHere() throws Exception {
+        try (LeaderFixture broker = new LeaderFixture(Map.of())) {
+            broker.publish(LeaderFixture.level(2));
+            RackRules rules = broker.cache.rackRules();
+            ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+            QuorumWaiters none = new QuorumWaiters();
+            long least = Long.MAX_VALUE;
+            // Few calls: compiled code might keep an iterator off the heap
+            for (int call = 0; call < 10; call++) {
+                long before = threads.getCurrentThreadAllocatedBytes();
+                watch.begin(none, rules);
+                none.release();
+                least = Math.min(least, threads.getCurrentThreadAllocatedBytes() - before);
+            }
+            assertEquals(0, least);
+        }
     }
 
     private List<TopicPartition> checkedIn(long ms) {

@@ -40,4 +40,20 @@ final class StockRecordsTest {
             "ConfigRecord", "ClearElrRecord"})
             assertTrue(kinds.getOrDefault(kind, 0) > HISTORIES / 2, kind + " is rare: " + kinds);
     }
+
+    @Test
+    void withoutAnElectableSetLevel2WritesThePartitionRecordsOfLevel1ByteForByte() throws Exception {
+        int records = 0;
+        for (long seed = 0; seed < HISTORIES; seed++) {
+            List<String> expected = partitionRecords(1, seed);
+            assertEquals(expected, partitionRecords(2, seed), "seed " + seed);
+            records += expected.size();
+        }
+        assertTrue(records > 10 * HISTORIES, records + " records");
+    }
+
+    private static List<String> partitionRecords(int level, long seed) throws Exception {
+        Map<String, Short> features = Map.of("eligible.leader.replicas.version", (short) 1, "rackspan.version", (short) level);
+        return RandomRequests.playWith(features, seed, REQUESTS).lines().filter(line -> line.matches("Partition\\w*Record .*")).toList();
+    }
 }

@@ -36,7 +36,7 @@ public final class ElectableWatch {
 
     /** Watches the partitions on which a request waits; none below level 2. */
     public void begin(QuorumWaiters waiters, RackRules rules) {
-        if (rules != null && RackspanVersion.hasElectableSets(rules.level()) && partitions.addAll(waiters.partitions()))
+        if (!waiters.isEmpty() && rules != null && RackspanVersion.hasElectableSets(rules.level()) && partitions.addAll(waiters.partitions()))
             schedule();
     }
 

@@ -51,6 +51,11 @@ public final class QuorumWaiters {
         waiters.computeIfAbsent(partition, p -> quorum.await());
     }
 
+    /** True if it waits on no partition, as most requests do. Ask before an iteration: that of an empty map allocates, too. */
+    boolean isEmpty() {
+        return waiters.isEmpty();
+    }
+
     /** The partitions that it waits on. */
     Set<TopicPartition> partitions() {
         return waiters.keySet();
@@ -63,6 +68,8 @@ public final class QuorumWaiters {
 
     /** Ends all waits: the request is answered, or never will be. */
     public void release() {
+        if (isEmpty())
+            return;
         for (AckQuorum.Waiter waiter : waiters.values())
             waiter.release();
     }

@@ -57,6 +57,7 @@ public final class RandomRequests {
 
     private final QuorumController controller;
     private final Random random;
+    private final Map<String, Short> features;
     /**
      * Either topics are deleted, or minimums change: a controller of the base fails when it deletes a topic whose eligible leaders a changed minimum has
      * cleared (patch elr-index).
@@ -68,7 +69,8 @@ public final class RandomRequests {
     private int incarnations = 0;
     private int names = 0;
 
-    private RandomRequests(QuorumController controller, Random random) {
+    private RandomRequests(QuorumController controller, Random random, Map<String, Short> features) {
+        this.features = features;
         this.controller = controller;
         this.random = random;
         this.deletes = random.nextBoolean();
@@ -76,12 +78,16 @@ public final class RandomRequests {
 
     /** The answers, a line each, then the records in hexadecimal digits, with ids of topics replaced by their numbers. */
     public static String play(long seed, int requests) throws Exception {
+        return playWith(Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1), seed, requests);
+    }
+
+    /** The same in a cluster that is formatted with these levels of features. */
+    public static String playWith(Map<String, Short> features, long seed, int requests) throws Exception {
         try (MockRaftClientTestEnv log = new MockRaftClientTestEnv.Builder(1).build();
              QuorumControllerTestEnv env = new QuorumControllerTestEnv.Builder(log).setSessionTimeoutMillis(OptionalLong.of(SESSION_MS))
-                 .setBootstrapMetadata(BootstrapMetadata.fromVersions(MetadataVersion.latestTesting(),
-                     Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1), "test"))
+                 .setBootstrapMetadata(BootstrapMetadata.fromVersions(MetadataVersion.latestTesting(), features, "test"))
                  .setControllerBuilderInitializer(builder -> builder.setConfigSchema(KafkaRaftServer.configSchema()).setStaticConfig(Map.of())).build()) {
-            RandomRequests played = new RandomRequests(env.activeController(), new Random(seed));
+            RandomRequests played = new RandomRequests(env.activeController(), new Random(seed), features);
             for (int broker = 1; broker <= BROKERS; broker++) {
                 played.register(broker, false);
                 played.heartbeat(broker, false, false);
@@ -191,7 +197,7 @@ public final class RandomRequests {
             .setBrokerId(broker).setRack(rack).setClusterId(controller.clusterId()).setIncarnationId(new Uuid(9, ++incarnations)).setListeners(listeners)
             .setPreviousBrokerEpoch(afterCleanShutdown ? epochs.getOrDefault(broker, -1L) : -1).setLogDirs(List.of(new Uuid(7, broker)))
             .setFeatures(QuorumControllerIntegrationTestUtils.brokerFeaturesPlusFeatureVersions(MetadataVersion.MINIMUM_VERSION,
-                MetadataVersion.latestTesting(), Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1)))));
+                MetadataVersion.latestTesting(), features))));
         if (answer != null)
             epochs.put(broker, answer.epoch());
     }
