@@ -27,6 +27,7 @@ from kpatch import (
     worktree,
 )
 from kpatch import compile as compiler
+from kpatch.benchmark_table import ENOUGH
 from kpatch.errors import KpatchError
 
 
@@ -254,8 +255,8 @@ def main(argv: list[str] | None = None) -> int:
     model.add_argument("names", nargs="*", help="checks of models.toml (default: all)")
     bench = command("benchmark", _benchmark, "run JMH on the official jars and on the patched ones")
     bench.add_argument("--out", type=Path, default=paths.BUILD / "benchmark")
-    bench.add_argument("--rounds", type=int, default=benchmark.ENOUGH, help="number of rounds, each with both variants")
-    bench.add_argument("--options", default="", help="for JMH, as '-f 1 -p replicas=3 LeaderBenchmark'")
+    bench.add_argument("--rounds", type=int, default=ENOUGH, help="number of rounds, each with both variants")
+    bench.add_argument("--options", default="", help="for JMH, as '-p replicas=3 LeaderBenchmark'")
     command("load", _load, "compile the load client").add_argument(
         "--jar", type=Path, default=paths.BUILD / "load" / "rackspan-load.jar"
     )

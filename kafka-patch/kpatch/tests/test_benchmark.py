@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 
 from kpatch import benchmark, paths
-from kpatch.benchmark import Cell, Round
+from kpatch.benchmark import Group
+from kpatch.benchmark_table import Cell, Round, interval, parse, read_rounds, table, verdict
 from kpatch.errors import KpatchError
 
 
@@ -22,16 +23,21 @@ def test_a_result_of_jmh_is_read() -> None:
         "primaryMetric": {"score": 1000.0, "scoreError": "NaN"},
         "secondaryMetrics": {"gc.alloc.rate.norm": {"score": 500.0, "scoreError": "NaN"}},
     }
-    assert benchmark.parse(json.dumps([row])) == [_cell("off", 1000.0)]
+    assert parse(json.dumps([row])) == [_cell("off", 1000.0)]
 
 
 def test_each_cell_is_beside_stock_of_its_own_round() -> None:
     rounds = [
-        Round([_cell("off", 1000.0 * n)], [_cell("off", 1010.0 * n), _cell("on", (1100 + n) * n, 504.0)])
+        Round(
+            [_cell("off", 1000.0 * n)],
+            [_cell("off", 990.0 * n)],
+            [_cell("off", 1010.0 * n), _cell("on", (1100 + n) * n, 504.0)],
+        )
         for n in (1, 3, 2, 5, 4, 6)  # the machine gets slower and faster; what is compared is of one round
     ]
-    assert benchmark.table(rounds).splitlines()[2:] == [
+    assert table(rounds).splitlines()[2:] == [
         "| append to a leader | 3 | stock | 3,500 | 500.0 | | | | |",
+        "| append to a leader | 3 | stock once more | 3,465 | 500.0 | 0.990 | 0.990 to 0.990 | noise | 0.0 |",
         "| append to a leader | 3 | patched, off | 3,535 | 500.0 | 1.010 | 1.010 to 1.010 | 1.02: met | 0.0 |",
         "| append to a leader | 3 | patched, on | 3,862 | 504.0 | 1.103 | 1.101 to 1.106 | 1.15: met | +4.0 |",
     ]
@@ -50,12 +56,12 @@ def test_each_cell_is_beside_stock_of_its_own_round() -> None:
     ],
 )
 def test_a_bound_is_met_if_the_interval_is_within_it(ratios: list[float], reported: str) -> None:
-    assert benchmark.verdict(ratios, 1.15) == reported
+    assert verdict(ratios, 1.15) == reported
 
 
 @pytest.mark.parametrize("rounds", [6, 8, 9, 12, 20, 31])
 def test_the_interval_holds_the_median_in_95_of_100_cases_and_no_narrower_one_does(rounds: int) -> None:
-    least, greatest = benchmark.interval([float(i) for i in range(rounds)]) or (0.0, 0.0)
+    least, greatest = interval([float(i) for i in range(rounds)]) or (0.0, 0.0)
     assert least + greatest == rounds - 1
 
     def outside(k: int) -> float:  # fewer than k of all rounds are above the median, or below it
@@ -65,20 +71,47 @@ def test_the_interval_holds_the_median_in_95_of_100_cases_and_no_narrower_one_do
     assert outside(k) <= 0.05 < outside(k + 1)
 
 
-def test_a_choice_of_cells_is_not_one_for_stock() -> None:
-    chosen = ["-p", "replicas=3", "-p", "feature=off,set", "-wi", "1", "Leader"]
-    assert benchmark.without_feature(chosen) == ["-p", "replicas=3", "-wi", "1", "Leader"]
+LISTING = """Benchmarks:
+a.Leader.append
+  param "replicas" = {3, 9}
+  param "feature" = {off, on, set}
+a.Request.request
+  param "replicas" = {3}
+  param "feature" = {off, on}
+"""
 
 
-def test_the_published_rows_follow_from_the_rounds_beside_the_page() -> None:
+def test_a_benchmark_gets_only_the_chosen_values_that_it_declares() -> None:
+    chosen, others = benchmark.parameters(["-p", "replicas=3", "-wi", "1", "-p", "feature=on,set", "Leader"])
+    assert others == ["-wi", "1", "Leader"]
+    expected = [Group("a.Leader.append", "3", ("on", "set")), Group("a.Request.request", "3", ("on",))]
+    assert benchmark.groups(LISTING, chosen) == expected
+    assert [group.replicas for group in benchmark.groups(LISTING, {"feature": ["set"]})] == ["3", "9"]
+
+
+@pytest.mark.parametrize(
+    ("listing", "chosen", "observed"),
+    [
+        (LISTING, {"feature": ["on", "of"]}, "no chosen benchmark has feature=of"),
+        (LISTING, {"racks": ["3"]}, "no chosen benchmark has racks=3"),
+        ("Benchmarks:\n", {}, "the options leave no cell"),
+    ],
+)
+def test_a_choice_that_no_benchmark_has_is_refused(listing: str, chosen: dict[str, list[str]], observed: str) -> None:
+    with pytest.raises(KpatchError, match="nothing to measure") as e:
+        benchmark.groups(listing, chosen)
+    assert observed in str(e.value)
+
+
+def test_the_published_rows_are_those_of_the_rounds_beside_the_page() -> None:
     results = paths.PROJECT / "docs" / "results"
-    rounds = benchmark.read_rounds((results / "steps" / "fetch-moved.json").read_text())
-    rows = benchmark.table(rounds).splitlines()[2:]
-    assert len(rows) == 8 and set(rows) <= set((results / "performance.md").read_text().splitlines())
+    tables = [table(read_rounds(file.read_text())) for file in results.glob("steps/*.json")]
+    published = {line for line in (results / "steps.md").read_text().splitlines() if line.startswith("|")}
+    assert published and published == {line for text in tables for line in text.splitlines()}
 
 
 def test_what_was_not_measured_on_stock_has_no_row() -> None:
-    assert len(benchmark.table([Round([], [_cell("on", 1100.0)])]).splitlines()) == 2
+    assert len(table([Round([], [], [_cell("on", 1100.0)])]).splitlines()) == 2
 
 
 def test_no_round_is_refused(tmp_path: Path) -> None:

@@ -14,7 +14,6 @@ import org.apache.kafka.storage.internals.log.VerificationGuard;
 
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
@@ -25,6 +24,7 @@ import org.openjdk.jmh.annotations.Warmup;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
@@ -34,8 +34,8 @@ import java.util.stream.IntStream;
  */
 @State(Scope.Benchmark)
 @Fork(1)
-@Warmup(iterations = 2, time = 1)
-@Measurement(iterations = 3, time = 1)
+@Warmup(iterations = 8, time = 1)
+@Measurement(iterations = 60, time = 25, timeUnit = TimeUnit.MILLISECONDS)
 public class LeaderBenchmark {
 
     @Param({"3", "5", "9"})
@@ -50,8 +50,7 @@ public class LeaderBenchmark {
     private MemoryRecords records;
     private long end;
 
-    /** A log of its own for each iteration: appends fill the disk. */
-    @Setup(Level.Iteration)
+    @Setup
     public void start() throws Exception {
         broker = new LeaderFixture(Map.of());
         broker.brokers(IntStream.range(0, replicas).mapToObj(i -> "rack" + i % 3).toArray(String[]::new));
@@ -74,7 +73,7 @@ public class LeaderBenchmark {
             broker.controllerNotes();
     }
 
-    @TearDown(Level.Iteration)
+    @TearDown
     public void stop() throws Exception {
         broker.close();
     }

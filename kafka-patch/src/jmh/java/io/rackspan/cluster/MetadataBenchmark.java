@@ -28,14 +28,15 @@ import org.openjdk.jmh.annotations.Warmup;
 
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** A metadata response of fifty topics of ten partitions, from the cache to the bytes. `on`: brokers report what topics require to be in sync. */
 @State(Scope.Benchmark)
 @Fork(1)
-@Warmup(iterations = 2, time = 1)
-@Measurement(iterations = 3, time = 1)
+@Warmup(iterations = 8, time = 1)
+@Measurement(iterations = 60, time = 25, timeUnit = TimeUnit.MILLISECONDS)
 public class MetadataBenchmark {
 
     @Param({"3", "5", "9"})

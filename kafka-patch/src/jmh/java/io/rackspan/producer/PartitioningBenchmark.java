@@ -18,13 +18,14 @@ import org.openjdk.jmh.annotations.Warmup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /** A record without a key finds its partition among twelve. `on`: only partitions come into question that have enough in sync, one of them has not. */
 @State(Scope.Benchmark)
 @Fork(1)
-@Warmup(iterations = 2, time = 1)
-@Measurement(iterations = 3, time = 1)
+@Warmup(iterations = 8, time = 1)
+@Measurement(iterations = 60, time = 25, timeUnit = TimeUnit.MILLISECONDS)
 public class PartitioningBenchmark {
 
     @Param({"3", "5", "9"})
