@@ -35,6 +35,7 @@ BLOCKS = StructType(
         StructField("saturated", StringType()),
         StructField("brokers_cpu_s", DoubleType()),
         StructField("acked", LongType()),
+        StructField("swaps", IntegerType()),
     ]
 )
 

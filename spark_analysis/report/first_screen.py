@@ -75,7 +75,14 @@ def _kept_by(part: dict[str, Any]) -> list[tuple[str, int, int]]:
     if part["outage"]:
         producers = part["outage"]["durability"]["producers"]
         return [(f"acks={row['acks']}", row["lost"], row["acknowledged"]) for row in producers]
-    return [(row["mode"], row["lost"], row["answered"]) for row in part["bench"]["success"]] if part["bench"] else []
+    if not part["bench"]:
+        return []
+    # Losses are known by mode: the row of each part of its blocks has the same ones.
+    return [
+        (mode["label"], rows[0]["lost"], sum(row["answered"] for row in rows))
+        for mode in part["bench"]["modes"]
+        if (rows := [row for row in part["bench"]["success"] if row["role"] == mode["role"]])
+    ]
 
 
 def modes(parts: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:

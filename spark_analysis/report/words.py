@@ -168,6 +168,8 @@ def bench_findings(data: dict[str, Any]) -> list[str]:
     """Findings of one benchmark run: candidate against baseline, then the goals, then the noise."""
     out = [_against_baseline(data, part, q) for part in ("quiet", "fault") for q in (500, 990)]
     out += [_capacity(row) for row in (data["knee"]["capacity"] if data.get("knee") else [])]
+    if counted := [f"{r['swaps']:,} in {r['seconds']:,.0f} s of {r['mode']}" for r in data.get("swaps", [])]:
+        out.append(f"Swaps in electable sets: {'; '.join(counted)}.")
     out += [_goal(row, _label(data, "candidate")) for row in data["goals"] if not row["verdict"].startswith(NOT_HERE)]
     for r in data["ratios"]:
         if r["role"] == "control" and r["per_thousand"] in (500, 990) and r["low"] is not None:

@@ -136,8 +136,9 @@ def _silences(known: list[Row], acks: list[Row]) -> list[Row]:
     for block in known:
         begin, end = block["begin_mono_ns"], block["end_mono_ns"]
         mine = [row for row in acks if row["producer"] == block["producer"] and _is_answered(row)]
-        done = [row["done_ns"] - row["due_ns"] + row["due_mono_ns"] for row in mine]
-        times = sorted([begin, end, *(at for at in done if begin <= at <= end)])
+        done = [row["done_ns"] - row["due_ns"] + row["due_mono_ns"] for row in mine if row["due_mono_ns"] < end]
+        last = min((at for at in done if at > end), default=end)
+        times = sorted([begin, last, *(at for at in done if begin <= at <= end)])
         longest = max(after - before for before, after in pairwise(times))
         names = ("pair", "block", "mode", "role", "part")
         found.append({name: block[name] for name in names} | {"silence_s": longest / 1e9})

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import pyarrow.compute as pc
@@ -15,6 +16,7 @@ from spark_analysis.report.benchmark.rounds import Rounds
 from spark_analysis.statistics import counts
 from spark_analysis.statistics.verdict_words import ACROSS, BEYOND, FLOOR_MET, GOAL_MET, NO_CONTROL, NOT_ENOUGH
 from spark_analysis.tests.generated import MS, SECOND, START, ack, frame, window, windows
+from spark_analysis.tests.generated_bench import bench_run, section_of
 from spark_analysis.transforms import benchmark, latency
 
 
@@ -197,3 +199,10 @@ def test_p0_is_patched_over_stock_and_measured_only_where_stock_takes_part() -> 
     assert loud[0]["verdict"] == "not shown: acks=all differs from itself by a factor of 1.07, more than the floor"
     assert loud[1]["verdict"] == NO_CONTROL
     assert verdicts.goals({**data, "modes": modes}, found) == [], "a candidate that waits for all has no other goal"
+
+
+def test_a_silence_that_outlasts_its_fault_is_not_cut_off(spark: SparkSession, tmp_path: Path) -> None:
+    fault = {"how": "pause", "target": "c1", "seconds": 1, "recover": 0.5}
+    parts = section_of(spark, bench_run(tmp_path / "run", rounds=1, per_block=100, fault=fault)).data["fault"]["parts"]
+    (waited,) = [p["silence_s"] for p in parts if (p["role"], p["part"]) == ("baseline", "fault")]
+    assert waited == pytest.approx(1.05), "acks=all is answered 50 ms after the end of the pause"

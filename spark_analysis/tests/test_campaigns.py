@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from pyspark.sql import SparkSession
 
-from spark_analysis.report import document, markdown, render
+from spark_analysis.report import document, markdown, render, words
 from spark_analysis.report.benchmark.goals import GOALS, verdict
 from spark_analysis.statistics import histograms
 from spark_analysis.statistics.verdict_words import ACROSS, BEYOND, GOAL_MET, NO_CONTROL
@@ -120,6 +120,28 @@ def test_p6_stalled_followers_need_a_sample_that_carries_the_quantile(spark: Spa
     # The near follower takes 1 to 1.249 ms, the far one three times that; the answer 0.1 ms more.
     assert row["estimate"] == pytest.approx(1.349 / 3.847, rel=0.005) and row["verdict"] == "meets the floor"
     assert [b["invalid"] for b in data["invalid"]] == [["no follower was stalled"]]
+
+
+@pytest.mark.parametrize("how", ["stalls", "pause", "kill"])
+@pytest.mark.parametrize("role", ["candidate", "baseline"])
+def test_goals_are_not_evaluated_for_modes_that_they_do_not_speak_of(tmp_path: Path, how: str, role: str) -> None:
+    fault = None if how == "stalls" else {"how": how, "target": "c1", "seconds": 2.5, "recover": 0}
+    path = bench_run(tmp_path / "run", fault=fault, of_modes={role: {"acks": "1"}})
+    if how == "stalls":
+        workload(path, stalls={"nodes": ["b1", "c1"], "seconds": 0.05, "every": 1.6})
+    assert [(row["id"], row["verdict"]) for row in plain_counts.section(path)["goals"]] == []
+
+
+def test_swaps_are_added_up_over_valid_blocks(tmp_path: Path) -> None:
+    path = bench_run(tmp_path / "run", rounds=3, per_block=200, invalid={(0, "candidate"): ["busy"]})
+    assert plain_counts.section(path)["swaps"] == [], "not counted is not none"
+    file = path / "events.jsonl"
+    events = [json.loads(line) for line in file.read_text().splitlines()]
+    for event in events:
+        event["data"]["swaps"] = {"candidate": 7, "baseline": 0}.get(event["data"].get("role"))
+    file.write_text("".join(f"{json.dumps(event)}\n" for event in events))
+    expected = "Swaps in electable sets: 14 in 4 s of acks=min.insync.replicas; 0 in 6 s of acks=all."
+    assert expected in words.bench_findings(plain_counts.section(path))
 
 
 def test_a_load_client_that_sends_later_and_later_discards_its_block(tmp_path: Path) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -12,6 +13,7 @@ from spark_analysis.report.first_screen import KEPT, LOST, UNKNOWN
 from spark_analysis.report.forest import forest
 from spark_analysis.report.promises import survives
 from spark_analysis.statistics.verdict_words import ACROSS, BEYOND, FLOOR_MET, GOAL_MET, NOT_ENOUGH, WITHIN_NOISE
+from spark_analysis.tests.generated_bench import measured
 
 
 def outage(state: str, acks: str = "all", lost: int = 0, acknowledged: int = 100, **changes: Any) -> dict[str, Any]:
@@ -24,7 +26,15 @@ def outage(state: str, acks: str = "all", lost: int = 0, acknowledged: int = 100
 
 def bench(lost: int = 0) -> dict[str, Any]:
     success = [{"role": "candidate", "part": "quiet", "mode": "acks=1", "answered": 50, "lost": lost}]
-    return {"name": "bench", "outage": None, "bench": {"success": success}}
+    modes = [{"role": "candidate", "label": "acks=1"}]
+    return {"name": "bench", "outage": None, "bench": {"success": success, "modes": modes}}
+
+
+def test_a_loss_of_a_benchmark_with_a_fault_is_counted_once(tmp_path: Path) -> None:
+    fault = {"how": "kill", "target": "a1", "seconds": 1, "recover": 0}
+    data = measured(tmp_path / "run", rounds=1, per_block=100, fault=fault, overwrites="least")
+    found = first_screen.verdict([{"name": "bench", "outage": None, "bench": data}])
+    assert found["text"] == "LOST: 1 record of 200 acknowledged with acks=1 in bench."
 
 
 @pytest.mark.parametrize(

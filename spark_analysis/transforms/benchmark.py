@@ -65,20 +65,23 @@ def record_counts(inside: DataFrame, *, exact: bool) -> DataFrame:
 
 
 def silences(acks: DataFrame, blocks: DataFrame) -> DataFrame:
-    """The longest stretch without an acknowledgement inside each part of a block, from its begin to its end."""
+    """The longest stretch without an acknowledgement that begins in each part of a block. One that lasts beyond the
+    part ends with the next acknowledgement of a record that was due before that end; without any, with the part.
+    """
     windows = F.broadcast(blocks.select(*BLOCK, "producer", "begin_mono_ns", "end_mono_ns"))
     answers = (
         acks.where(is_acknowledged())
         .withColumn("at_ns", mono("done_ns"))
         .join(windows, on=["run", "producer"], how="inner")
-        .where((F.col("at_ns") >= F.col("begin_mono_ns")) & (F.col("at_ns") <= F.col("end_mono_ns")))
-        .select(*BLOCK, "at_ns")
+        .where((F.col("at_ns") >= F.col("begin_mono_ns")) & (F.col("due_mono_ns") < F.col("end_mono_ns")))
+        .select(*BLOCK, "end_mono_ns", "at_ns")
     )
-    edges = blocks.select(*BLOCK, F.explode(F.array("begin_mono_ns", "end_mono_ns")).alias("at_ns"))
+    begins = blocks.select(*BLOCK, "end_mono_ns", F.col("begin_mono_ns").alias("at_ns"))
     order = Window.partitionBy(*BLOCK).orderBy("at_ns")
     return (
-        answers.unionByName(edges)
-        .withColumn("gap_ns", F.col("at_ns") - F.lag("at_ns").over(order))
+        answers.unionByName(begins)
+        .withColumn("gap_ns", F.coalesce(F.lead("at_ns").over(order), "end_mono_ns") - F.col("at_ns"))
+        .where(F.col("at_ns") <= F.col("end_mono_ns"))
         .groupBy(*BLOCK)
         .agg((F.max("gap_ns") / 1e9).alias("silence_s"))
         .select(*BLOCK, "silence_s")

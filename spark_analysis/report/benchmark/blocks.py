@@ -117,6 +117,20 @@ def counted(selection: Mapping[Variant, Selected]) -> list[dict[str, Any]]:
     ]
 
 
+def swaps(
+    recorded: Sequence[Mapping[str, Any]], found: Sequence[Mapping[str, Any]], modes: Sequence[Mapping[str, Any]]
+) -> list[dict[str, Any]]:
+    """Of each mode whose blocks counted them: the swaps of electable sets in its valid blocks, and their seconds."""
+    seconds = {(b["block"], b["part"]): b["seconds"] for b in found if not b["invalid"]}
+    known = [b for b in recorded if b["swaps"] is not None and (b["block"], b["part"]) in seconds]
+    return [
+        {"mode": mode["label"], "swaps": sum(b["swaps"] for b in mine)}
+        | {"seconds": sum(seconds[b["block"], b["part"]] for b in mine)}
+        for mode in modes
+        if (mine := [b for b in known if b["role"] == mode["role"]])
+    ]
+
+
 def slowest(table: pa.Table, found: Sequence[Mapping[str, Any]], columns: Sequence[str]) -> pa.Table:
     """Counts in which each value of a block that saturated the machine is infinite: no result is slower."""
     places = [f"{b['block']} {b['part']}" for b in found if b["saturated"]]

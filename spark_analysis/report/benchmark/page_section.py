@@ -20,6 +20,7 @@ from spark_analysis.report.benchmark.blocks import (
     not_shown_of_all_parts,
     selected,
     slowest,
+    swaps,
 )
 from spark_analysis.report.benchmark.comparison import compared, noises, shifts, stock_again
 from spark_analysis.report.benchmark.fault import fault
@@ -118,6 +119,7 @@ def section(raw: Raw) -> Section:
     steps = knee.steps(raw.events, data["invalid"]) if spec.get("ramp") else []
     data["knee"] = knee.knee(spec["modes"], steps, selection, plan["not_shown"]) if spec.get("ramp") else None
     data["processor_time"] = processor_time.processor_time(spec["modes"], found, _not_shown(data, selection, measured))
+    data["swaps"] = swaps(raw.blocks, found, spec["modes"])
     data["goals"] = verdicts.goals(data, measured)
     return Section(data, tables)
 

@@ -9,7 +9,7 @@ from spark_analysis.report import words
 from spark_analysis.report.benchmark.comparison import noise_at
 from spark_analysis.report.benchmark.goals import GOALS, NOT_MEASURED, PROCESSOR_TIME, evaluated, of_the_ideal
 from spark_analysis.report.benchmark.rounds import Rounds, noise_of, worst
-from spark_analysis.report.promises import EARLY, STOCK, has_set
+from spark_analysis.report.promises import EARLY, STOCK, has_set, is_early, waits
 from spark_analysis.statistics import stats
 from spark_analysis.statistics.verdict_words import NO_UNAFFECTED, NOT_ENOUGH
 
@@ -28,6 +28,8 @@ def goals(data: dict[str, Any], measured: Rounds) -> list[dict[str, Any]]:
         return _level_2(data, measured) if beside and not other else []
     if data.get("knee"):
         return _throughput(data)
+    if not _is_early_beside_all(data, of):
+        return [] if fault else _stock(data, measured)
     if data["workload"].get("stalls"):
         stalled = measured.ratio(("candidate", QUIET), ("baseline", QUIET), 999)
         noise = noise_at(data["noise"], QUIET, 999)
@@ -37,10 +39,18 @@ def goals(data: dict[str, Any], measured: Rounds) -> list[dict[str, Any]]:
         found = {q: (ratios.get(("candidate", q)), noise_at(data["end_to_end"]["noise"], QUIET, q)) for q in (500, 990)}
         return [evaluated(GOALS["P8", q], *found[q], note=_NO_GAIN) for q in (500, 990)]
     if fault is None:
-        new = next(m for m in data["modes"] if m["role"] == "candidate")
-        early = new["acks"] in EARLY
+        early = of["candidate"]["acks"] in EARLY
         return [*_stock(data, measured), *([*_distances(data, measured), *_ideal(data, measured)] if early else [])]
     return _paused(data, measured) if fault["how"] == "pause" else _killed(data, of)
+
+
+def _is_early_beside_all(data: dict[str, Any], of: dict[str, dict[str, Any]]) -> bool:
+    """True if the modes are those that P1 to P8 speak of: a candidate with acks=1 would meet most of them."""
+    new, old = (
+        is_early(of[role]["acks"], {**data["workload"]["topic"]["settings"], **of[role]["topic"]})
+        for role in ("candidate", "baseline")
+    )
+    return new and not old and waits(of["baseline"]["acks"])
 
 
 def _level_2(data: dict[str, Any], measured: Rounds) -> list[dict[str, Any]]:
