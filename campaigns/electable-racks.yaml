@@ -21,4 +21,4 @@ modes:
   - {name: naive, role: baseline, level: 1, acks: min.insync.replicas, label: acks=min.insync.replicas at level 1}
   - {name: naive-again, role: control, level: 1, acks: min.insync.replicas, label: acks=min.insync.replicas at level 1 once more}
   - {name: all, level: 2, acks: all, label: acks=all at level 2}
-blocks: {rounds: 10, seconds: 10, settle: 1, warmup: 25}
+blocks: {rounds: 20, seconds: 8, settle: 1, warmup: 90}

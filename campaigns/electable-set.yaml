@@ -1,6 +1,6 @@
 apiVersion: rackspan/v1
 name: electable-set
-about: acks=min.insync.replicas at level 2 of rackspan.version beside level 1, where one rack is far, where all are alike, and where a member of the electable set hangs; 45 minutes.
+about: acks=min.insync.replicas at level 2 of rackspan.version beside level 1, where one rack is far, where all are alike, and where a member of the electable set hangs; an hour.
 parts:
   - workload: electable-racks
   - workload: electable-racks

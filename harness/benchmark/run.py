@@ -5,67 +5,30 @@ from __future__ import annotations
 import random
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from harness.admin.reassignment import lead
-from harness.admin.topics import Topics
 from harness.benchmark.calm import wait_until_calm
 from harness.benchmark.cpu_usage import CpuTicks
 from harness.benchmark.earlier_runs import earlier_runs
-from harness.benchmark.load_clients import LoadClients, load_clients, priority
+from harness.benchmark.load_clients import load_clients, priority
+from harness.benchmark.mode_run import ModeRun, start_mode
 from harness.benchmark.plan import fault_first, planned, take_turns
 from harness.benchmark.stalls import stall_seed, stalled
 from harness.benchmark.validity import late, reasons, saturated, too_late
-from harness.benchmark.workload import BlockFault, Limits, Mode, Ramp, Workload
+from harness.benchmark.workload import BlockFault, Limits, Ramp, Workload
 from harness.cluster.kafka_cluster import KafkaCluster
-from harness.common.jvm_flags import QUICK
 from harness.common.progress import Progress
-from harness.common.wait import Pending, pause, wait_for
+from harness.common.wait import pause
 from harness.faults.process import nodes_down
-from harness.load.client import LoadClient
-from harness.load.command import Produce
 from harness.recording import awaited_sets, electable_sets, follower_fetches
 from harness.run_folder.run_folder import RunFolder
 from harness.spec.cluster_spec import ClusterSpec
 from harness.spec.rackspan_level import at_level
 
 _RTT_SAMPLES, _RTT_ROUNDS = 15, 4
-_JVM = {"quick": QUICK, "full": ("-XX:+UseSerialGC",)}
-_HEAP, _RAMP_HEAP = "-Xmx256m", "-Xmx640m"  # beyond what a mode can do, producers' buffers are full
 _CALM, _CALM_SAMPLES = 0.5, 12  # share of the processors; at most a minute
-_HERE = ("local", "netns")  # backends whose processes are those of this machine
-_LONG_S = 1e7  # a client that counts needs no room for its records
-
-
-@dataclass(frozen=True)
-class ModeRun:
-    """A mode with the cluster it writes to and its client, warm and paused while others are measured.
-
-    `topics` asks no broker that a fault takes away. `pid` is that of the client.
-    """
-
-    mode: Mode
-    cluster: KafkaCluster
-    topics: Topics
-    client: LoadClient
-    replicas: int
-    pid: int
-
-    def pids(self) -> list[int] | None:
-        """The processes that work only for this mode and its neighbours on the same cluster; None where they are not
-        this machine's.
-        """
-        return None if self.cluster.backend.name not in _HERE else [self.pid, *self._pids_of("all")]
-
-    def broker_pids(self) -> list[int]:
-        """The brokers that run, without their controllers; none where they are not this machine's processes."""
-        return [] if self.cluster.backend.name not in _HERE else self._pids_of("brokers")
-
-    def _pids_of(self, nodes: str) -> list[int]:
-        processes = [node.look()[0] for node in self.cluster.select(nodes)]
-        return [process.pid for process in processes if process is not None]
 
 
 def run_bench(
@@ -97,7 +60,7 @@ def run_bench(
         )
         load = stack.enter_context(load_clients(run))
         with progress.step(f"{len(workload.modes)} topics and warm clients"):
-            mode_runs = [_mode_run(workload, mode, clusters[mode.cluster], load, seed) for mode in workload.modes]
+            mode_runs = [start_mode(workload, mode, clusters[mode.cluster], load, seed) for mode in workload.modes]
             for cluster in clusters.values():
                 cluster.wait_in_sync()
         for cluster in clusters.values():
@@ -118,7 +81,7 @@ def run_bench(
 
 
 def cluster_spec(workload: Workload, distribution: str, level: int | None, number: int) -> ClusterSpec:
-    """The workload's cluster with one of its distributions and levels; they run mode_run by mode_run."""
+    """The workload's cluster with one of its distributions and levels; they run side by side."""
     changes: dict[str, Any] = {"name": f"bench-{number}-{workload.name}"[:40].rstrip("-"), "distribution": distribution}
     if level is not None:
         changes["features"] = workload.cluster.features | at_level(level)["features"]
@@ -146,38 +109,6 @@ def _reported(workload: Workload, clusters: Mapping[tuple[str, int | None], Kafk
     }
 
 
-def _mode_run(workload: Workload, mode: Mode, cluster: KafkaCluster, load: LoadClients, seed: int) -> ModeRun:
-    broken = {n.id for n in workload.faulted(cluster.plan.brokers)}
-    # A client that asks a paused broker for metadata waits for it: it never hears of one before it is warm.
-    bootstrap = ",".join(n.endpoint for n in cluster.plan.brokers if n.id not in broken)
-    replicas = workload.replicas(cluster.plan.brokers, without=broken if mode.role == "unaffected" else set())
-    cluster.backend.enter()  # another cluster may have a network of its own with the same addresses
-    topics = Topics(bootstrap)
-    topics.create(mode.name, replicas, **workload.topic.settings, **mode.topic)
-    produce = Produce(
-        mode.name,
-        bootstrap,
-        mode.name,
-        Path(),
-        rate=workload.ramp.rates[0] if workload.ramp else workload.load.rate,
-        duration=_LONG_S if workload.record == "histogram" else 3600,
-        arrivals=workload.load.arrivals,
-        seed=seed,
-        size=workload.load.size,
-        acks=mode.acks,
-        connections=workload.load.connections,
-        unanswered_kib=workload.load.unanswered_kib,
-        start_paused=True,
-        close_seconds=20,
-        histogram=workload.record == "histogram",
-        consume=workload.consume,
-    )
-    leader = next(n.name for n in cluster.plan.brokers if n.id == replicas[0][0])
-    jvm = (*_JVM[cluster.state.spec.jvm], _RAMP_HEAP if workload.ramp else _HEAP)
-    client = load.start(produce, cluster, jvm=jvm, nice=priority(), beside=cluster.node(leader))
-    return ModeRun(mode, cluster, topics, client, min(map(len, replicas)), client.wait_line("started", 60)["pid"])
-
-
 def _warm_up(run: RunFolder, mode_runs: list[ModeRun], workload: Workload, progress: Progress) -> None:
     """All modes at once: compiled code and filled caches are wanted here, not numbers. A closed loop goes as fast as it
     is going to be measured: what it cannot send leaves no backlog.
@@ -189,15 +120,15 @@ def _warm_up(run: RunFolder, mode_runs: list[ModeRun], workload: Workload, progr
             run.event("phase", "warmup", "begin", {"mode": mode_run.mode.shown, "producer": mode_run.mode.name})
             if rates:
                 mode_run.client.set_rate(rates[-1])
-            mode_run.client.resume()
+            mode_run.resume()
         pause(seconds)
         for mode_run in mode_runs:
-            mode_run.client.pause()
+            mode_run.pause()
             if rates:
                 mode_run.client.set_rate(rates[0])
             run.event("phase", "warmup", "end", {"mode": mode_run.mode.shown, "producer": mode_run.mode.name})
     for mode_run in mode_runs:
-        _answered(mode_run.client)
+        mode_run.wait_answered()
 
 
 def _turn(
@@ -210,7 +141,7 @@ def _turn(
     total = plan.rounds * len(workload.modes)
     place = f"block {number + 1} of {total}" if number < total else f"block {number + 1}, for one that is invalid"
     with progress.step(f"{place}, round {pair + 1}: {mode.shown}"):
-        mode_run.client.resume()
+        mode_run.resume()
         pause(plan.settle)
         data |= _links(mode_run.cluster)
         if workload.ramp is not None:
@@ -220,7 +151,7 @@ def _turn(
         elif fault_first(pair, seed):
             invalid = _broken(run, workload, workload.fault, mode_run, data, seed)
             _rest(workload, mode_run)
-            mode_run.client.resume()
+            mode_run.resume()
             pause(plan.settle)
             invalid = invalid + _quiet(run, workload, mode_run, data, seed)
         else:
@@ -241,8 +172,8 @@ def _quiet(run: RunFolder, workload: Workload, mode_run: ModeRun, data: dict[str
 
 def _rest(workload: Workload, mode_run: ModeRun) -> None:
     """Pauses the mode; everything has its answer, and what was broken is as before."""
-    mode_run.client.pause()
-    _answered(mode_run.client)
+    mode_run.pause()
+    mode_run.wait_answered()
     if workload.fault is not None:
         _healed(workload, mode_run)
 
@@ -260,7 +191,7 @@ def _broken(
 def _healed(workload: Workload, mode_run: ModeRun) -> None:
     """All is as it was before the fault: replicas in sync, and led from where they shall be."""
     mode_run.cluster.wait_in_sync()
-    if workload.fault is not None and workload.fault.how == "kill" and mode_run.cluster.backend.name in _HERE:
+    if workload.fault is not None and workload.fault.how == "kill" and mode_run.is_here:
         wait_until_calm(_CALM, _CALM_SAMPLES)  # a broker that starts takes the processors of the next block
     if workload.leaders_fail:
         for mode in [m for m in workload.modes if m.cluster == mode_run.mode.cluster]:
@@ -298,7 +229,7 @@ def _part(
     """Measures for so long; returns what was observed. `first` is what was observed at a ramp's first rate."""
     pids, brokers = mode_run.pids(), mode_run.broker_pids()
     before = CpuTicks.now(pids)
-    run.event("phase", "block", "begin", data)
+    begun_ns = run.event("phase", "block", "begin", data)
     begun = mode_run.client.begin(f"{data['block']}/{data['part']}")
     with stalled(mode_run.cluster, workload.stalls, stall_seed(seed, data["pair"], data["part"])) as stalls:
         pause(seconds)
@@ -314,6 +245,8 @@ def _part(
     if workload.ramp is not None:
         observed["p99_us"] = ended["p99_us"]
         observed["beyond"] = beyond(workload.ramp, workload.limits, data["rate"], observed, first or observed)
+    if workload.counts_swaps:
+        observed["swaps"] = mode_run.swaps(begun_ns, begun_ns + round(seconds * 1e9))
     observed["invalid"] = reasons(workload, data | observed)
     observed["saturated"] = saturated(workload.limits, observed)
     run.event("phase", "block", "end", {**data, **observed})
@@ -338,18 +271,6 @@ def _links(cluster: KafkaCluster) -> dict[str, Any]:
         return {}
     observed = cluster.links.tune(_RTT_SAMPLES, _RTT_ROUNDS)
     return {"rtt_off": round(max(s.off for s in observed), 3), "rtt": [s.as_dict() for s in observed]}
-
-
-def _answered(client: LoadClient) -> None:
-    """Waits until the paused client has an answer for all it sent: the next mode must not share with its backlog."""
-    after = len(client.lines)
-
-    def probe() -> bool | Pending:
-        line = next((line for line in reversed(client.lines[after:]) if line["event"] == "second"), None)
-        left = None if line is None else line["unanswered"]
-        return left == 0 or Pending("no status line" if left is None else f"{left} records without an answer")
-
-    wait_for("the client's last answers", probe, 120)
 
 
 def _collect(run: RunFolder, cluster: KafkaCluster, mode_runs: Sequence[ModeRun]) -> None:

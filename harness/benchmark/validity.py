@@ -25,7 +25,7 @@ def reasons(workload: Workload, observed: Mapping[str, Any]) -> list[str]:
 
     `observed` has cpu_busy and steal (shares of the processors' time), cpu_own where it is known, rtt_off (share) where
     delays are requested, isr and replicas (brokers) in a part with a fault, stalls where followers are to be stalled,
-    rate and beyond in a step of a ramp.
+    producer and swaps where swaps are counted, rate and beyond in a step of a ramp.
     """
     limits, found = workload.limits, []
     if observed["cpu_busy"] > limits.cpu_busy and not saturated(limits, observed):
@@ -39,6 +39,8 @@ def reasons(workload: Workload, observed: Mapping[str, Any]) -> list[str]:
         found.append(f"the paused follower left the in-sync set: {observed['isr']} in sync at the end")
     if workload.stalls is not None and observed["stalls"] == 0:
         found.append("no follower was stalled")
+    if any(m.needs_swaps and m.name == observed["producer"] for m in workload.modes) and not observed["swaps"]:
+        found.append("no member of an electable set was replaced")
     # Every mode can do the lowest rate: a machine that cannot does not show where a mode ends.
     if workload.ramp is not None and observed.get("beyond") and observed["rate"] == workload.ramp.rates[0]:
         found.append(f"the first rate was too much already: {observed['beyond']}")

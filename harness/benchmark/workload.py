@@ -23,6 +23,14 @@ SHIPPED = project_root() / "campaigns"
 Role = Literal["candidate", "baseline", "control", "least", "stock", "stock-control", "unaffected", "other"]
 
 
+class Background(Strict):
+    """A second producer that writes to a mode's topic whenever the mode does. Its latency is not compared."""
+
+    acks: str = "all"
+    rate: float = Field(gt=0, le=100_000, description="records per second")
+    swaps: bool = Field(False, description="a block counts only if a member of an electable set was replaced in it")
+
+
 class Mode(Strict):
     """One way to write: a distribution, an acks value, topic settings."""
 
@@ -41,6 +49,7 @@ class Mode(Strict):
     )
     acks: str = "all"
     topic: dict[str, str] = Field(default_factory=dict, description="settings of its topic, over the workload's")
+    background: Background | None = None
 
     @property
     def recorded_role(self) -> str:
@@ -51,6 +60,11 @@ class Mode(Strict):
     def cluster(self) -> tuple[str, int | None]:
         """Distribution and level: modes with the same share a cluster."""
         return self.distribution, self.level
+
+    @property
+    def needs_swaps(self) -> bool:
+        """True if a block of it without a swap in an electable set has not measured what it is for."""
+        return self.background is not None and self.background.swaps
 
     @property
     def shown(self) -> str:
@@ -93,6 +107,7 @@ class Load(Strict):
         description="makes it a closed loop: each producer waits while so much of what it sent has no answer, as "
         "kafka-producer-perf-test does at full speed",
     )
+    settings: dict[str, str] = Field(default_factory=dict, description="settings of the producers of all modes")
 
 
 class BlockFault(Strict):
@@ -135,7 +150,7 @@ class Blocks(Strict):
     """Seconds: `seconds` are measured, `settle` before them and `warmup` before all are not."""
 
     rounds: int = Field(10, ge=1, le=1000, description="in each round every mode has one block")
-    spare: int = Field(4, ge=0, le=1000, description="at most so many rounds more, one for each with a invalid block")
+    spare: int = Field(4, ge=0, le=1000, description="at most so many rounds more, one for each with an invalid block")
     seconds: float = Field(20, gt=0, le=3600)
     settle: float = Field(1, ge=0, le=600)
     warmup: float = Field(20, ge=0, le=3600)
@@ -171,7 +186,7 @@ class Workload(Strict):
     oracle: bool = Field(False, description="log when followers' fetches arrive: what an ideal quorum would have done")
     limits: Limits = Limits()  # type: ignore[call-arg]
 
-    @field_validator("modes", "topic", mode="before")
+    @field_validator("modes", "topic", "load", mode="before")
     @classmethod
     def _settings_as_text(cls, value: Any) -> Any:
         if isinstance(value, dict):
@@ -219,6 +234,8 @@ class Workload(Strict):
                     raise ValueError(f"stalls.nodes: {unknown(name, following, 'broker that only follows')}")
         if self.record == "histogram" and (self.fault or self.oracle):
             raise ValueError("record: histogram keeps no single records, which `fault` and `oracle` need")
+        if any(m.background for m in self.modes) and (self.consume or self.record == "histogram"):
+            raise ValueError("modes: a `background` producer needs `record: records` and no `consume`")
         if self.load.arrivals == "poisson" and self.load.unanswered_kib is not None:
             raise ValueError("load.arrivals: a closed loop (`unanswered_kib`) sends when there is room, not when drawn")
         if self.ramp is not None and self.record != "histogram":
@@ -235,6 +252,11 @@ class Workload(Strict):
     def leaders_fail(self) -> bool:
         """True if the fault takes away leaders, so that other replicas become leaders."""
         return any(n.rack in self.topic.leaders for n in self.faulted(plan(self.cluster).brokers))
+
+    @property
+    def counts_swaps(self) -> bool:
+        """True if each block counts the swaps of its electable sets: of all modes, so that all bear the cost of it."""
+        return any(m.needs_swaps for m in self.modes)
 
     def replicas(self, brokers: tuple[Node, ...], without: Container[int] = ()) -> list[list[int]]:
         """Replicas of each partition, leader first, racks in turn; fewer where some brokers shall have none."""

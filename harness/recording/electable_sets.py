@@ -44,6 +44,20 @@ def changes(cluster: KafkaCluster) -> list[Change]:
     return [change for change in partition_changes(cluster) if change.members is not None]
 
 
+def swaps(found: Iterable[Change]) -> list[Change]:
+    """The changes by which a set loses a member and has others: neither its first, nor its end, nor a join."""
+    sets: dict[tuple[UUID, int], set[int]] = {}
+    swapped = []
+    for change in found:
+        if change.members is None:
+            continue
+        place, members = (change.topic_id, change.partition), set(change.members)
+        if members and sets.get(place, set()) - members:
+            swapped.append(change)
+        sets[place] = members
+    return swapped
+
+
 def partition_changes(cluster: KafkaCluster) -> list[Change]:
     """All changes of partitions in the metadata log, in order."""
     return numbered(found for data in segments(longest_metadata_log(cluster), METADATA) for found in in_segment(data))

@@ -98,6 +98,26 @@ def test_a_small_run_ends_in_a_report_without_verdicts(
     _into_a_document(tmp_path, run["run_id"], monkeypatch)
 
 
+@pytest.mark.cluster
+@pytest.mark.variant
+def test_a_background_producer_causes_swaps_that_are_counted_by_mode(home: Path, tmp_path: Path) -> None:
+    change = {
+        "cluster": {"jvm": "quick"},
+        "blocks": {"rounds": 1, "seconds": 8, "warmup": 3},
+        "stalls": {"seconds": 1, "every": 1.5},
+        "limits": SMALL["limits"],
+    }
+    file = tmp_path / "swaps.yaml"
+    part = {"workload": "electable-swaps", "modes": ["swaps", "all"], "change": change}
+    file.write_text(yaml.safe_dump({"name": "swaps", "parts": [part]}))
+    done = rackspan("bench", str(file), "--seed", "3", "--out", str(tmp_path / "out"), home=home, seconds=500)
+    assert done.returncode == 0, done.stderr
+    (run,) = json.loads((tmp_path / "out/report.json").read_text())["runs"]
+    with_set, without = (row["swaps"] for row in run["bench"]["swaps"])
+    assert with_set > 0 and without == 0
+    assert all(b["records"] < 1.5 * 150 * b["seconds"] for b in run["bench"]["blocks"]), "one producer is measured"
+
+
 def _into_a_document(folder: Path, run: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """The tables replace the text between the two lines; the rest of the document stays. The page is there already."""
     document = folder / "page.md"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import struct
 from uuid import UUID
 
-from harness.recording.electable_sets import Change, Created, numbered, of_record
+from harness.recording.electable_sets import Change, Created, numbered, of_record, swaps
 
 TOPIC = UUID(int=7)
 
@@ -39,3 +39,9 @@ def test_each_change_of_a_partition_is_one_epoch() -> None:
 
     found = numbered([of(2, 1), Created(TOPIC, 3), of(3, 1), of(2), of(3), Created(TOPIC, 4), of(4), of(3, 2)])
     assert [(c.partition, c.epoch) for c in found] == [(2, -1), (3, 1), (2, -1), (3, 2), (4, 1), (3, 3)]
+
+
+def test_a_swap_takes_a_member_out_of_a_set_that_goes_on() -> None:
+    sets = [(0, (1, 2)), (1, (1, 3)), (0, None), (0, (1, 3)), (0, (1, 2, 3)), (0, (1, 2)), (0, ()), (0, (1, 3))]
+    found = swaps(Change(at, TOPIC, partition, members) for at, (partition, members) in enumerate(sets))
+    assert [change.t_ns for change in found] == [3, 5]

@@ -9,6 +9,7 @@ import pytest
 import yaml
 
 from harness.benchmark import workload
+from harness.benchmark.mode_run import producers
 from harness.benchmark.run import beyond, cluster_spec
 from harness.benchmark.validity import late, reasons, saturated
 from harness.benchmark.workload import Ramp, Workload
@@ -268,3 +269,24 @@ def test_a_fetch_is_known_when_its_leader_reads_it_not_when_it_has_answered_thos
         {"mono_ns": t, "topic": "all-again", "partition": 0, "leader": 1, "follower": f, "leo": leo}
         for t, f, leo in [(100, 2, 17), (101, 3, 18), (141, 3, 21), (150, 2, 19)]
     ]
+
+
+def test_settings_of_the_load_reach_the_producer_as_text() -> None:
+    killed = workload.load("electable-leader-killed")
+    (produce,) = producers(killed, killed.modes[0], "host:1", 1)
+    assert "--property retry.backoff.max.ms=20" in " ".join(produce.args())
+
+
+def test_a_background_producer_writes_to_the_topic_of_its_mode_with_acks_of_its_own() -> None:
+    swaps = workload.load("electable-swaps")
+    found = [(p.producer, p.topic, p.acks, p.seed) for p in producers(swaps, swaps.modes[0], "host:1", 1)]
+    assert found == [("swaps", "swaps", "all", 1), ("swaps-background", "swaps", "min.insync.replicas", 2)]
+    with pytest.raises(RackspanError, match="a `background` producer needs `record: records` and no `consume`"):
+        workload.checked({**swaps.model_dump(), "consume": True}, "here")
+
+
+def test_a_block_that_is_about_swaps_and_has_none_is_invalid() -> None:
+    swaps, observed = workload.load("electable-swaps"), {"cpu_busy": 0.1, "steal": 0, "stalls": 3, "swaps": 0}
+    assert reasons(swaps, {**observed, "producer": "swaps"}) == ["no member of an electable set was replaced"]
+    assert reasons(swaps, {**observed, "producer": "swaps", "swaps": 1}) == []
+    assert reasons(swaps, {**observed, "producer": "all"}) == []

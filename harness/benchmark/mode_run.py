@@ -1,0 +1,137 @@
+"""A mode of a benchmark at work: its topic and its clients."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from harness.admin.topics import Topics
+from harness.benchmark.load_clients import LoadClients, priority
+from harness.benchmark.workload import Mode, Workload
+from harness.cluster.kafka_cluster import KafkaCluster
+from harness.common.jvm_flags import QUICK
+from harness.common.wait import Pending, wait_for
+from harness.load.client import LoadClient
+from harness.load.command import Produce
+from harness.recording import electable_sets
+
+_JVM = {"quick": QUICK, "full": ("-XX:+UseSerialGC",)}
+_HEAP, _RAMP_HEAP = "-Xmx256m", "-Xmx640m"  # beyond what a mode can do, producers' buffers are full
+_HERE = ("local", "netns")  # backends whose processes are those of this machine
+_LONG_S = 1e7  # a client that counts needs no room for its records
+
+
+@dataclass(frozen=True)
+class ModeRun:
+    """A mode with the cluster it writes to and its clients, warm and paused while others are measured.
+
+    `topics` asks no broker that a fault takes away. The first of `clients` is measured; a second one is the
+    background producer.
+    """
+
+    mode: Mode
+    cluster: KafkaCluster
+    topics: Topics
+    clients: tuple[LoadClient, ...]
+    replicas: int
+
+    @property
+    def client(self) -> LoadClient:
+        """The client that is measured."""
+        return self.clients[0]
+
+    @property
+    def is_here(self) -> bool:
+        """True if its nodes are processes of this machine."""
+        return self.cluster.backend.name in _HERE
+
+    def resume(self) -> None:
+        """Lets its clients send."""
+        for client in self.clients:
+            client.resume()
+
+    def pause(self) -> None:
+        """Lets its clients send no more."""
+        for client in self.clients:
+            client.pause()
+
+    def wait_answered(self) -> None:
+        """Waits until the paused clients have all their answers: the next mode must not share with their backlog."""
+        for client, after in [(client, len(client.lines)) for client in self.clients]:
+            _wait_answered(client, after)
+
+    def swaps(self, from_ns: int, until_ns: int) -> int:
+        """How often a member of an electable set of its topic was replaced between two times, ns since the epoch."""
+        topic = self.topics.id(self.mode.name)
+        swapped = electable_sets.swaps(electable_sets.changes(self.cluster))
+        return sum(change.topic_id == topic and from_ns <= change.t_ns < until_ns for change in swapped)
+
+    def pids(self) -> list[int] | None:
+        """The processes that work only for this mode and its neighbours on the same cluster; None where they are not
+        this machine's.
+        """
+        clients = [client.wait_line("started", 60)["pid"] for client in self.clients]
+        return [*clients, *self._pids_of("all")] if self.is_here else None
+
+    def broker_pids(self) -> list[int]:
+        """The brokers that run, without their controllers; none where they are not this machine's processes."""
+        return self._pids_of("brokers") if self.is_here else []
+
+    def _pids_of(self, nodes: str) -> list[int]:
+        processes = [node.look()[0] for node in self.cluster.select(nodes)]
+        return [process.pid for process in processes if process is not None]
+
+
+def start_mode(workload: Workload, mode: Mode, cluster: KafkaCluster, load: LoadClients, seed: int) -> ModeRun:
+    """Creates the topic of a mode and starts its clients, paused. Raises RackspanError."""
+    broken = {n.id for n in workload.faulted(cluster.plan.brokers)}
+    # A client that asks a paused broker for metadata waits for it: it never hears of one before it is warm.
+    bootstrap = ",".join(n.endpoint for n in cluster.plan.brokers if n.id not in broken)
+    replicas = workload.replicas(cluster.plan.brokers, without=broken if mode.role == "unaffected" else set())
+    cluster.backend.enter()  # another cluster may have a network of its own with the same addresses
+    topics = Topics(bootstrap)
+    topics.create(mode.name, replicas, **workload.topic.settings, **mode.topic)
+    leader = cluster.node(next(n.name for n in cluster.plan.brokers if n.id == replicas[0][0]))
+    jvm = (*_JVM[cluster.state.spec.jvm], _RAMP_HEAP if workload.ramp else _HEAP)
+    clients = tuple(
+        load.start(produce, cluster, jvm=jvm, nice=priority(), beside=leader)
+        for produce in producers(workload, mode, bootstrap, seed)
+    )
+    return ModeRun(mode, cluster, topics, clients, min(map(len, replicas)))
+
+
+def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list[Produce]:
+    """The producer of a mode that is measured, and its background producer where it has one."""
+    measured = Produce(
+        mode.name,
+        bootstrap,
+        mode.name,
+        Path(),
+        rate=workload.ramp.rates[0] if workload.ramp else workload.load.rate,
+        duration=_LONG_S if workload.record == "histogram" else 3600,
+        arrivals=workload.load.arrivals,
+        seed=seed,
+        size=workload.load.size,
+        acks=mode.acks,
+        connections=workload.load.connections,
+        unanswered_kib=workload.load.unanswered_kib,
+        start_paused=True,
+        close_seconds=20,
+        histogram=workload.record == "histogram",
+        consume=workload.consume,
+        properties=workload.load.settings,
+    )
+    if mode.background is None:
+        return [measured]
+    acks, rate = mode.background.acks, mode.background.rate
+    # Another seed: with the same one both would draw their gaps from the same numbers.
+    return [measured, replace(measured, producer=f"{mode.name}-background", acks=acks, rate=rate, seed=seed + 1)]
+
+
+def _wait_answered(client: LoadClient, after: int) -> None:
+    def probe() -> bool | Pending:
+        line = next((line for line in reversed(client.lines[after:]) if line["event"] == "second"), None)
+        left = None if line is None else line["unanswered"]
+        return left == 0 or Pending("no status line" if left is None else f"{left} records without an answer")
+
+    wait_for("the client's last answers", probe, 120)
