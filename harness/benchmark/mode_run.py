@@ -61,7 +61,7 @@ class ModeRun:
             _wait_answered(client, after)
 
     def swaps(self, from_ns: int, until_ns: int) -> int:
-        """How often a member of an electable set of its topic was replaced between two times, ns since the epoch."""
+        """The number of swaps in the electable sets of its topic between two times, ns since the epoch."""
         topic = self.topics.id(self.mode.name)
         swapped = electable_sets.swaps(electable_sets.changes(self.cluster))
         return sum(change.topic_id == topic and from_ns <= change.t_ns < until_ns for change in swapped)

@@ -41,7 +41,7 @@ def test_each_change_of_a_partition_is_one_epoch() -> None:
     assert [(c.partition, c.epoch) for c in found] == [(2, -1), (3, 1), (2, -1), (3, 2), (4, 1), (3, 3)]
 
 
-def test_a_swap_takes_a_member_out_of_a_set_that_goes_on() -> None:
+def test_a_swap_takes_a_member_out_of_a_set_that_continues() -> None:
     sets = [(0, (1, 2)), (1, (1, 3)), (0, None), (0, (1, 3)), (0, (1, 2, 3)), (0, (1, 2)), (0, ()), (0, (1, 3))]
     found = swaps(Change(at, TOPIC, partition, members) for at, (partition, members) in enumerate(sets))
     assert [change.t_ns for change in found] == [3, 5]

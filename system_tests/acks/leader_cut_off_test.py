@@ -29,7 +29,7 @@ class LeaderCutOff(RackTest):
     @needs_networks
     @matrix(level=[1, 2])  # type: ignore[untyped-decorator]  # ducktape has no types
     def test_what_a_former_leader_acknowledges(self, level: int) -> None:
-        """Level 1 loses in each trial; level 2 in none, on whichever side of the cut the follower of the set is."""
+        """Level 1 loses in each trial; level 2 in none, whichever follower is in the set."""
         spec = self.spec("a:1,b:1,c:1", backend="netns", settings=SETTINGS, **at_level(level))
         with self.racks(spec, [expect.OVERTAKEN], shared=False) as kafka:
             trials = product(([2, 1, 3], [3, 1, 2]), (1, 2))
