@@ -32,6 +32,7 @@ def differing(counts: Path, results: Path) -> list[str]:
 
 
 @pytest.mark.skipif(not PUBLISHED, reason="no published page has its counts in docs/results/counts yet")
+@pytest.mark.timeout(1200)  # two minutes beside other stages, and more with each published run
 def test_each_published_page_is_the_page_of_its_counts() -> None:
     for counts in PUBLISHED:
         again = f"./rackspan report --from-counts {counts.relative_to(ROOT)} --into docs/results/{counts.name}.md"
