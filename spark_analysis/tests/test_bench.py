@@ -173,7 +173,7 @@ def test_share_removed_is_of_the_wait_beyond_the_least() -> None:
 def test_p0_is_patched_over_stock_and_measured_only_where_stock_takes_part() -> None:
     variants = {("baseline", "quiet"): 102.0, ("stock", "quiet"): 100.0}
     found = Rounds({s: {r: {500: v, 990: 2 * v} for r in range(6)} for s, v in variants.items()}, {})
-    modes = [{"role": role, "acks": "all", "topic": {}} for role in ("candidate", "baseline")]
+    modes: list[dict[str, Any]] = [{"role": role, "acks": "all", "topic": {}} for role in ("candidate", "baseline")]
     data: dict[str, Any] = {
         "workload": {"fault": None, "topic": {"settings": {}}},
         "modes": [*modes, {"role": "stock", "acks": "all"}],
