@@ -80,10 +80,12 @@ def table(rounds: Sequence[Round]) -> str:
     for key, stock in sorted(_by_key(r.stock for r in rounds).items()):
         measured = f"{_middle(c.ns for c in stock)} | {_middle(c.bytes for c in stock)}"
         lines.append(f"| {NAMES[key[0]]} | {key[1]} | stock | {measured} | | | | |")
-        lines.append(_row("stock once more", control[key], stock, None))
-        for feature, bound in BOUNDS.items():
-            if cells := patched.get((*key[:2], feature)):
-                lines.append(_row(f"patched, {CELLS.get(feature, feature)}", cells, stock, bound))
+        lines.append(_row("stock once more", control[key], stock, "noise"))
+        again = _ratios(control[key], stock)
+        for feature in sorted((k[2] for k in patched if k[:2] == key[:2]), key=list(BOUNDS).index):
+            cells, bound = patched[key[0], key[1], feature], BOUNDS[feature]
+            result = f"{bound}: {verdict(_ratios(cells, stock), again, bound)}"
+            lines.append(_row(f"patched, {CELLS.get(feature, feature)}", cells, stock, result))
     return "\n".join(lines) + "\n"
 
 
@@ -96,15 +98,18 @@ def _by_key(rounds: Iterable[list[Cell]]) -> dict[_KEY, list[Cell]]:
     return found
 
 
-def _row(name: str, cells: list[Cell], stock: list[Cell], bound: float | None) -> str:
-    ratios = [c.ns / s.ns for c, s in zip(cells, stock, strict=True)]
+def _ratios(cells: list[Cell], stock: list[Cell]) -> list[float]:
+    return [c.ns / s.ns for c, s in zip(cells, stock, strict=True)]
+
+
+def _row(name: str, cells: list[Cell], stock: list[Cell], result: str) -> str:
+    ratios = _ratios(cells, stock)
     between = interval(ratios)
     columns = [NAMES[cells[0].benchmark], cells[0].replicas, name]
     columns += [_middle(c.ns for c in cells), _middle(c.bytes for c in cells)]
     columns += [f"{median(ratios):.3f}", f"{between[0]:.3f} to {between[1]:.3f}" if between else ""]
-    columns += ["noise" if bound is None else f"{bound}: {verdict(ratios, bound)}"]
     apart = median(c.bytes - s.bytes for c, s in zip(cells, stock, strict=True))
-    columns += [f"{'+' if apart > 0 else ''}{_number(apart)}"]
+    columns += [result, f"{'+' if apart > 0 else ''}{_number(apart)}"]
     return f"| {' | '.join(map(str, columns))} |"
 
 
@@ -120,14 +125,15 @@ def interval(ratios: Sequence[float]) -> tuple[float, float] | None:
     return (ordered[k - 1], ordered[-k]) if k else None
 
 
-def verdict(ratios: Sequence[float], bound: float) -> str:
-    """The verdict on the median ratio, as far as the rounds allow one."""
-    between = interval(ratios)
-    if between is None:
+def verdict(ratios: Sequence[float], again: Sequence[float], bound: float) -> str:
+    """The verdict on the median ratio. Its interval is made wider by the noise: `again` is stock over itself."""
+    between, control = interval(ratios), interval(again)
+    if between is None or control is None:
         return "not enough runs"
-    if between[1] <= bound:
+    noise = max(control[1], 1 / control[0])
+    if between[1] * noise <= bound:
         return "met"
-    return "missed" if between[0] > bound else "not shown"
+    return "missed" if between[0] / noise > bound else "not shown"
 
 
 def _middle(values: Iterable[float]) -> str:

@@ -38,7 +38,7 @@ def test_each_cell_is_beside_stock_of_its_own_round() -> None:
     assert table(rounds).splitlines()[2:] == [
         "| append to a leader | 3 | stock | 3,500 | 500.0 | | | | |",
         "| append to a leader | 3 | stock once more | 3,465 | 500.0 | 0.990 | 0.990 to 0.990 | noise | 0.0 |",
-        "| append to a leader | 3 | patched, off | 3,535 | 500.0 | 1.010 | 1.010 to 1.010 | 1.02: met | 0.0 |",
+        "| append to a leader | 3 | patched, off | 3,535 | 500.0 | 1.010 | 1.010 to 1.010 | 1.02: not shown | 0.0 |",
         "| append to a leader | 3 | patched, on | 3,862 | 504.0 | 1.103 | 1.101 to 1.106 | 1.15: met | +4.0 |",
     ]
 
@@ -56,7 +56,18 @@ def test_each_cell_is_beside_stock_of_its_own_round() -> None:
     ],
 )
 def test_a_bound_is_met_if_the_interval_is_within_it(ratios: list[float], reported: str) -> None:
-    assert verdict(ratios, 1.15) == reported
+    assert verdict(ratios, [1.0] * len(ratios), 1.15) == reported
+
+
+@pytest.mark.parametrize("ratio", [1.1, 1.2])
+@pytest.mark.parametrize("again", [0.9, 1.1])
+def test_no_verdict_is_given_within_the_noise_of_stock(ratio: float, again: float) -> None:
+    assert verdict([ratio] * 6, [1.0] * 5 + [again], 1.15) == "not shown"
+
+
+def test_a_cell_without_a_bound_is_not_left_out() -> None:
+    with pytest.raises(ValueError, match="list"):
+        table([Round([_cell("off", 1.0)], [_cell("off", 1.0)], [_cell("new", 1.0)])])
 
 
 @pytest.mark.parametrize("rounds", [6, 8, 9, 12, 20, 31])
