@@ -47,16 +47,17 @@ def made(skipped: list[AnalysisError], work: dict[str, Any]) -> dict[str, Any]:
 
 def assembled(parts: list[dict[str, Any]], made: Mapping[str, Any]) -> dict[str, Any]:
     """The document of the parts of runs, and of what `made` says."""
+    trials = over_trials(parts)
     return {
         **{name: made[name] for name in ("schema_version", "made_at", "spark")},
         "verdict": first_screen.verdict(parts, len(made["skipped"])),
         "headline": headline(parts),
         "promises": promises(parts),
         "modes": first_screen.modes(parts),
-        "ratios": first_screen.ratios(parts),
+        "ratios": first_screen.ratios(parts, trials),
         "warnings": [w for part in parts for w in part["warnings"]],
         **{name: made[name] for name in ("skipped", "work")},
-        "trials": over_trials(parts),
+        "trials": trials,
         "runs": parts,
     }
 

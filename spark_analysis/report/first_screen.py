@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from spark_analysis.report import words
-from spark_analysis.report.promises import RACKS, STOCK, survives
+from spark_analysis.report.promises import survives, topic_settings
 from spark_analysis.report.read_back import unchecked
 from spark_analysis.statistics.verdict_words import BEYOND, FLOOR_MET, GOAL_MET, IMPROVED, REGRESSED
 
@@ -95,9 +95,7 @@ def modes(parts: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
 def _modes(name: str, data: dict[str, Any]) -> list[dict[str, Any]]:
     rows = []
     for mode in data["modes"]:
-        settings = {**data["workload"]["topic"]["settings"], **mode["topic"]}
-        if mode.get("distribution") == STOCK:
-            settings.pop(RACKS, None)
+        settings = topic_settings(data["workload"], mode)
         for succeeded in (row for row in data["success"] if row["role"] == mode["role"]):
             key = (mode["role"], succeeded["part"])
             mine = {r["per_thousand"]: r for r in data["pooled"] if (r["role"], r["part"]) == key}
@@ -112,20 +110,32 @@ def _modes(name: str, data: dict[str, Any]) -> list[dict[str, Any]]:
     return rows
 
 
-def ratios(parts: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
+def ratios(parts: Sequence[dict[str, Any]], trials: Sequence[dict[str, Any]] = ()) -> list[dict[str, Any]]:
     """Rows of the plot of ratios: of each benchmark its goals that are ratios, or without any the candidate's median
-    and 99th percentile.
+    and 99th percentile. Goals with an interval over ``trials`` stand for those of the single runs.
     """
-    return [row for part in parts if part["bench"] for row in _ratios(part["name"], part["bench"])]
+    single = {part["run_id"]: part for part in parts if part["bench"]}
+    rows = []
+    for together in trials:
+        runs = together["runs"]
+        goals = _goals(together["goals"], single[runs[0]]["bench"]["modes"])
+        if any(row["low"] is not None for row in goals):
+            rows += [{"run": f"{together['name']}, {len(runs)} trials", **row} for row in goals]
+            single = {run: part for run, part in single.items() if run not in runs}
+    return rows + [row for part in single.values() for row in _ratios(part["name"], part["bench"])]
+
+
+def _goals(goals: list[dict[str, Any]], modes: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    return [
+        {"what": words.goal_name(row, modes), **{n: row[n] for n in _LIMITS}, **_of(row)}
+        for row in goals
+        if row["unit"] == "ratio" and row["estimate"] is not None
+    ]
 
 
 def _ratios(name: str, data: dict[str, Any]) -> list[dict[str, Any]]:
     label = {m["role"]: m["label"] for m in data["modes"]}
-    goals = [row for row in data["goals"] if row["unit"] == "ratio" and row["estimate"] is not None]
-    rows = [
-        {"what": row["what"].replace("candidate", label["candidate"]), **{n: row[n] for n in _LIMITS}, **_of(row)}
-        for row in goals
-    ]
+    rows = _goals(data["goals"], data["modes"])
     if not rows:
         rows = [
             {"what": _what(row, label), **dict.fromkeys(_LIMITS), **_of(row)}

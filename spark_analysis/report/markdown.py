@@ -26,7 +26,8 @@ def summary(document: dict[str, Any]) -> str:
         lines = [*run["findings"], *(f"**{warning}**" for warning in run["warnings"])]
         parts += [f"## {run['run_id']}", "\n".join(f"- {line}" for line in lines)]
         if run["bench"]:
-            parts += [_goals(run["bench"]), _latency(run["bench"]), _ratios(run["bench"])]
+            data = run["bench"]
+            parts += [_goals(data), _steps(data["knee"]) if data.get("knee") else _latency(data), _ratios(data)]
         parts += [_provenance(run)]
     return "\n\n".join(part for part in parts if part) + "\n"
 
@@ -84,6 +85,14 @@ def _goal(row: dict[str, Any]) -> list[object]:
     limits = [f"{row['sign']}{row[name]}" for name in ("goal", "floor")]
     numbers = [row["theory"], *limits, words.number(row["estimate"])]
     return [row["id"], row["what"], *numbers, words.span(row), words.noise(row), row["rounds"], row["verdict"]]
+
+
+def _steps(knee: dict[str, Any]) -> str:
+    rows = []
+    for r in knee["steps"]:
+        rates = [words.count(round(r[name])) for name in ("rate", "acked_per_s")]
+        rows.append([r["mode"], *rates, words.milliseconds(r["p99_us"]), f"{r['beyond']} of {r['rounds']}"])
+    return table(["mode", "due a second", "answered a second", "p99", "rounds beyond the knee"], rows)
 
 
 def _latency(data: dict[str, Any]) -> str:

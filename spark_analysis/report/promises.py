@@ -11,6 +11,14 @@ ELECTABLE_SETS = 2  # the level from which on partitions have them
 STOCK = "stock"  # the distribution that knows nothing of racks
 
 
+def topic_settings(workload: Mapping[str, Any], mode: Mapping[str, Any]) -> dict[str, Any]:
+    """The settings that are in force for the topic of a mode: its own over the workload's, and on stock no racks."""
+    settings = {**workload["topic"]["settings"], **mode["topic"]}
+    if mode.get("distribution") == STOCK:
+        settings.pop(RACKS, None)
+    return settings
+
+
 def required(settings: Mapping[str, Any]) -> tuple[int, int]:
     """The in-sync replicas and the racks that the settings of a topic require."""
     replicas, racks = (int(settings.get(name, 1)) for name in (_REPLICAS, RACKS))

@@ -136,9 +136,9 @@ def trials(row: dict[str, Any]) -> str:
     return f"{row['name']}: {len(row['runs'])} trials, each on a fresh cluster"
 
 
-def trials_findings(name: str, number_of: int, goals: list[dict[str, Any]], candidate: str) -> list[str]:
+def trials_findings(name: str, number_of: int, goals: list[dict[str, Any]], modes: list[dict[str, Any]]) -> list[str]:
     """Findings on the goals over several trials; one sentence where none was measured."""
-    findings = [f"{name}, {number_of} trials: {_goal(row, candidate)}" for row in goals]
+    findings = [f"{name}, {number_of} trials: {_goal(row, modes)}" for row in goals]
     return findings or [f"{name}, {number_of} trials: none of its goals was measured."]
 
 
@@ -170,7 +170,7 @@ def bench_findings(data: dict[str, Any]) -> list[str]:
     out += [_capacity(row) for row in (data["knee"]["capacity"] if data.get("knee") else [])]
     if counted := [f"{r['swaps']:,} in {r['seconds']:,.0f} s of {r['mode']}" for r in data.get("swaps", [])]:
         out.append(f"Swaps in electable sets: {'; '.join(counted)}.")
-    out += [_goal(row, _label(data, "candidate")) for row in data["goals"] if not row["verdict"].startswith(NOT_HERE)]
+    out += [_goal(row, data["modes"]) for row in data["goals"] if not row["verdict"].startswith(NOT_HERE)]
     for r in data["ratios"]:
         if r["role"] == "control" and r["per_thousand"] in (500, 990) and r["low"] is not None:
             of = percentile(r["per_thousand"]) + during(r["part"])
@@ -221,11 +221,17 @@ def _capacity(row: dict[str, Any]) -> str:
     return f"{row['mode']}: {count(round(row['per_s']))} answers/s at most{more}; {knee}."
 
 
-def _goal(row: dict[str, Any], candidate: str) -> str:
+def goal_name(row: dict[str, Any], modes: list[dict[str, Any]]) -> str:
+    """The ratio that a goal is about, with the label of the candidate where there is one."""
+    label = next((m["label"] for m in modes if m["role"] == "candidate"), "candidate")
+    return str(row["what"].replace("candidate", label))
+
+
+def _goal(row: dict[str, Any], modes: list[dict[str, Any]]) -> str:
     middle = "not measured" if row["estimate"] is None else number(row["estimate"])
     span = "" if row["low"] is None else f", 95 % interval {number(row['low'])} to {number(row['high'])}"
     note = f" ({row['note']})" if row["note"] else ""
-    return f"{row['id']} {row['what'].replace('candidate', candidate)}: {middle}{span}: {row['verdict']}{note}."
+    return f"{row['id']} {goal_name(row, modes)}: {middle}{span}: {row['verdict']}{note}."
 
 
 def number(value: float | None) -> str:

@@ -12,6 +12,7 @@ from pyspark.sql import SparkSession
 
 from spark_analysis.report import document, markdown, render, words
 from spark_analysis.report.benchmark.goals import GOALS, verdict
+from spark_analysis.report.markdown import summary
 from spark_analysis.statistics import histograms
 from spark_analysis.statistics.verdict_words import ACROSS, BEYOND, GOAL_MET, NO_CONTROL
 from spark_analysis.tests import plain_counts
@@ -182,3 +183,5 @@ def test_a_ramp_gives_the_capacity_of_each_mode(tmp_path: Path) -> None:
     assert "acks=all: 99 answers/s at most; no rate was sustained." in part["findings"]
     page = render.page(document.build([part], []))
     assert "Throughput at the knee" in page and "too few were answered" in page
+    text = summary(document.build([part], []))
+    assert "| acks=all | 100 | 99 | 2.00 ms | 6 of 6 |" in text and "| records | acknowledged |" not in text

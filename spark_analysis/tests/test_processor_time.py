@@ -97,3 +97,20 @@ def test_one_ratio_a_trial_beside_the_noise_of_both_distributions(tmp_path: Path
     for one in parts:
         one["bench"]["processor_time"]["stock_again"] |= {"estimate": 1.06}
     assert _goal(trials.over_trials(parts)[0])["noise"] == pytest.approx(1.06)
+
+
+def test_distributions_are_compared_without_a_candidate(tmp_path: Path) -> None:
+    part = plain_counts.part(_run(tmp_path / "run", of_modes={**STOCK, "candidate": {"role": "minisr"}}))
+    assert {row["id"] for row in part["bench"]["goals"]} == {"P0"} and _goal(part["bench"])["verdict"] == GOAL_MET
+    page = render.page(document.build([part], []))
+    assert WHAT in page and "candidate is" not in page and "p50 and p99 of stock are the primary" in page
+
+
+def test_the_first_screen_has_the_ratio_over_trials_in_place_of_those_of_each(tmp_path: Path) -> None:
+    parts = [
+        plain_counts.part(_run(tmp_path / f"run-{n}", cpu_s={**SECONDS, "all": seconds, "again": seconds}))
+        for n, seconds in enumerate([1.0, 1.0, 1.0, 1.0, 1.0, 1.2])
+    ]
+    assert _goal(parts[0]["bench"])["verdict"] == GOAL_MET
+    (row,) = (row for row in document.build(parts, [])["ratios"] if row["what"] == WHAT)
+    assert row["run"].endswith(", 6 trials") and row["mark"] == "?"

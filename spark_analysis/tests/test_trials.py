@@ -24,7 +24,7 @@ def goal(name: str, of: int | str, estimate: float | None, **changes: Any) -> di
 def trial(number: int, ratio: float | None, again: float | None = 1.0, **spec: Any) -> dict[str, Any]:
     """A run's part, reduced to a goal with its ratio and the ratio of the control."""
     found = goal("P0", 500, ratio)
-    noise = {"role": "control", "part": "quiet", "per_thousand": 500, "estimate": again}
+    noise = {"role": "control", "part": "quiet", "per_thousand": 500, "estimate": again, "not_shown": ""}
     return {
         "run_id": f"r{number}",
         "name": "bench-x",
@@ -70,6 +70,13 @@ def test_trials_without_a_control_show_nothing() -> None:
         assert found["goals"][0]["verdict"] == NO_CONTROL
 
 
+@pytest.mark.parametrize("control", [{"not_shown": "not shown: 9 of 10 blocks invalid"}, {"estimate": None}])
+def test_a_control_that_cannot_be_compared_in_one_trial_is_no_control(control: dict[str, Any]) -> None:
+    runs = [trial(n, 1.0 + n / 1000) for n in range(8)]
+    runs[2]["bench"]["ratios"][0] |= control
+    assert trials.over_trials(runs)[0]["goals"][0]["verdict"] == NO_CONTROL
+
+
 def test_another_goal_over_trials_is_evaluated_beside_the_greatest_noise_of_them() -> None:
     def runs(noises: Sequence[float | None]) -> list[dict[str, Any]]:
         made = [trial(n, None) for n in range(6)]
@@ -86,7 +93,10 @@ def test_throughput_is_evaluated_beside_its_own_noise() -> None:
         made = [trial(n, None) for n in range(6)]
         for n, run in enumerate(made):
             ratio = goal("P0", "throughput", 1 - n / 1000)
-            run["bench"] |= {"goals": [ratio], "knee": {"ratios": {"control": {"estimate": again + n / 1000}}}}
+            run["bench"] |= {
+                "goals": [ratio],
+                "knee": {"ratios": {"control": {"estimate": again + n / 1000, "not_shown": ""}}},
+            }
         return made
 
     (quiet,), (loud,) = (trials.over_trials(runs(again))[0]["goals"] for again in (0.998, 0.9))
@@ -109,12 +119,8 @@ def test_a_goal_that_only_some_trials_could_measure_has_no_verdict(without: dict
         run["bench"]["goals"] = [] if without is None else [goal("P0", 500, 5.0, **without)]
     (found,) = trials.over_trials(runs)
     assert found["goals"][0]["verdict"] == "not shown: measurable in 6 of 8 trials"
-    assert (
-        found["findings"][0].endswith(
-            ": not shown: measurable in 6 of 8 trials (equal within a factor of 1.05: shown, p = 0.016)."
-        )
-        and found["goals"][0]["rounds"] == 6
-    )
+    assert found["findings"][0].endswith(": not shown: measurable in 6 of 8 trials."), "nor is equality shown"
+    assert found["goals"][0]["rounds"] == 6
 
 
 def test_few_trials_are_not_enough_and_one_without_a_value_leaves_no_verdict() -> None:

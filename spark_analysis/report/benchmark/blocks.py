@@ -21,7 +21,7 @@ FALLING_BEHIND = 0.3
 SHORT, DEVIATIONS = 0.05, 5
 _SHOWN = (
     *("block", "pair", "mode", "role", "part", "cpu_busy", "cpu_own", "steal", "isr", "rtt_off", "stalls"),
-    *("brokers_cpu_s", "acked"),
+    *("brokers_cpu_s", "acked", "swaps"),
 )
 
 
@@ -117,15 +117,11 @@ def counted(selection: Mapping[Variant, Selected]) -> list[dict[str, Any]]:
     ]
 
 
-def swaps(
-    recorded: Sequence[Mapping[str, Any]], found: Sequence[Mapping[str, Any]], modes: Sequence[Mapping[str, Any]]
-) -> list[dict[str, Any]]:
+def swaps(found: Sequence[Mapping[str, Any]], modes: Sequence[Mapping[str, Any]]) -> list[dict[str, Any]]:
     """Of each mode whose blocks counted them: the swaps of electable sets in its valid blocks, and their seconds."""
-    seconds = {(b["block"], b["part"]): b["seconds"] for b in found if not b["invalid"]}
-    known = [b for b in recorded if b["swaps"] is not None and (b["block"], b["part"]) in seconds]
+    known = [b for b in found if b["swaps"] is not None and not b["invalid"]]
     return [
-        {"mode": mode["label"], "swaps": sum(b["swaps"] for b in mine)}
-        | {"seconds": sum(seconds[b["block"], b["part"]] for b in mine)}
+        {"mode": mode["label"], "swaps": sum(b["swaps"] for b in mine), "seconds": sum(b["seconds"] for b in mine)}
         for mode in modes
         if (mine := [b for b in known if b["role"] == mode["role"]])
     ]

@@ -19,7 +19,7 @@ from spark_analysis.report import times
 from spark_analysis.report.benchmark.blocks import FAULT
 from spark_analysis.report.benchmark.raw import AROUND_BUCKET_NS, Raw, kept_events
 from spark_analysis.report.collected import rows
-from spark_analysis.report.promises import EARLY, has_set, required, waits
+from spark_analysis.report.promises import EARLY, has_set, required, topic_settings, waits
 from spark_analysis.statistics import histograms
 from spark_analysis.statistics.counts import RECORDS, VALUE
 from spark_analysis.transforms import benchmark, end_to_end, latency, oracle
@@ -133,7 +133,7 @@ def _needed(mode: dict[str, Any], spec: dict[str, Any]) -> tuple[str, int, int, 
     """
     if mode["acks"] not in EARLY:
         return mode["role"], 0, 0, False
-    return mode["role"], *required({**spec["topic"]["settings"], **mode["topic"]}), has_set(mode)
+    return mode["role"], *required(topic_settings(spec, mode)), has_set(mode)
 
 
 def _awaited(spark: SparkSession, events: Sequence[dict[str, Any]]) -> DataFrame:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from spark_analysis.report import words
-from spark_analysis.report.promises import promise
+from spark_analysis.report.promises import promise, topic_settings
 from spark_analysis.statistics.verdict_words import NOT_ENOUGH
 
 # The highest of these that the samples carry.
@@ -13,13 +13,15 @@ _QUANTILES = (990, 900, 500)
 
 
 def headline(parts: list[dict[str, Any]]) -> list[str]:
-    """One sentence a benchmark: the candidate against the baseline."""
+    """One sentence a benchmark that has a candidate: that against the baseline."""
     return [sentence for part in parts if part["bench"] for sentence in _beside(part)]
 
 
 def _beside(part: dict[str, Any]) -> list[str]:
     data = part["bench"]
     modes = {m["role"]: m for m in data["modes"]}
+    if "candidate" not in modes:
+        return []
     new, old = modes["candidate"], modes["baseline"]
     if data.get("knee"):
         return _knee(part["name"], data["knee"], new, old)
@@ -58,7 +60,7 @@ def promises(parts: list[dict[str, Any]]) -> list[str]:
 
 def _promises(data: dict[str, Any]) -> list[str]:
     modes = [m for m in data["modes"] if m["role"] in ("candidate", "baseline")]
-    found = [promise(m["acks"], {**data["workload"]["topic"]["settings"], **m["topic"]}, m.get("level")) for m in modes]
+    found = [promise(m["acks"], topic_settings(data["workload"], m), m.get("level")) for m in modes]
     return [line for line in found if line]
 
 

@@ -119,7 +119,7 @@ def section(raw: Raw) -> Section:
     steps = knee.steps(raw.events, data["invalid"]) if spec.get("ramp") else []
     data["knee"] = knee.knee(spec["modes"], steps, selection, plan["not_shown"]) if spec.get("ramp") else None
     data["processor_time"] = processor_time.processor_time(spec["modes"], found, _not_shown(data, selection, measured))
-    data["swaps"] = swaps(raw.blocks, found, spec["modes"])
+    data["swaps"] = swaps(found, spec["modes"])
     data["goals"] = verdicts.goals(data, measured)
     return Section(data, tables)
 

@@ -60,14 +60,13 @@ def _together(runs: Sequence[dict[str, Any]]) -> dict[str, Any]:
                 row = evaluated(goal, found, worst([row["noise"] for row in answered]))
             goals.append({**row, "by_trial": found["by_round"]})
     name = runs[0]["name"]
-    label = next(m["label"] for m in runs[0]["spec"]["workload"]["modes"] if m["role"] == "candidate")
-    findings = words.trials_findings(name, len(runs), goals, label)
+    findings = words.trials_findings(name, len(runs), goals, runs[0]["spec"]["workload"]["modes"])
     return {"name": name, "runs": [run["run_id"] for run in runs], "goals": goals, "findings": findings}
 
 
 def _noise(runs: Sequence[dict[str, Any]], of: int | str) -> float | None:
     """The greater factor by which the baseline differed from its control over the trials, and stock from its own where
-    it has one; None where a trial lacks one.
+    it has one; None where a trial lacks one, or cannot compare it.
     """
     # All runs have the same modes
     controls = (_again, _stock_again) if has_stock_control(runs[0]["spec"]["workload"]["modes"]) else (_again,)
@@ -75,7 +74,7 @@ def _noise(runs: Sequence[dict[str, Any]], of: int | str) -> float | None:
 
 
 def _over_trials(runs: Sequence[dict[str, Any]], of: int | str, control: _Control) -> float | None:
-    observed = [again["estimate"] for run in runs if (again := control(run["bench"], of))]
+    observed = [again["estimate"] for run in runs if (again := control(run["bench"], of)) and not again["not_shown"]]
     return noise_of(ratios(observed)) if len(observed) == len(runs) else None
 
 

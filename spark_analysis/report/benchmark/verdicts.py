@@ -9,7 +9,7 @@ from spark_analysis.report import words
 from spark_analysis.report.benchmark.comparison import noise_at
 from spark_analysis.report.benchmark.goals import GOALS, NOT_MEASURED, PROCESSOR_TIME, evaluated, of_the_ideal
 from spark_analysis.report.benchmark.rounds import Rounds, noise_of, worst
-from spark_analysis.report.promises import EARLY, STOCK, has_set, is_early, waits
+from spark_analysis.report.promises import EARLY, STOCK, has_set, is_early, topic_settings, waits
 from spark_analysis.statistics import stats
 from spark_analysis.statistics.verdict_words import NO_UNAFFECTED, NOT_ENOUGH
 
@@ -46,9 +46,10 @@ def goals(data: dict[str, Any], measured: Rounds) -> list[dict[str, Any]]:
 
 def _is_early_beside_all(data: dict[str, Any], of: dict[str, dict[str, Any]]) -> bool:
     """True if the modes are those that P1 to P8 speak of: a candidate with acks=1 would meet most of them."""
+    if "candidate" not in of:
+        return False
     new, old = (
-        is_early(of[role]["acks"], {**data["workload"]["topic"]["settings"], **of[role]["topic"]})
-        for role in ("candidate", "baseline")
+        is_early(of[role]["acks"], topic_settings(data["workload"], of[role])) for role in ("candidate", "baseline")
     )
     return new and not old and waits(of["baseline"]["acks"])
 
@@ -116,9 +117,9 @@ def against_stock(of: int | str, found: dict[str, Any] | None, noise: float | No
 
 def _no_regression(found: dict[str, Any] | None, margin: float, noise: float | None) -> str:
     """The result of two one-sided tests against the floor, to which the noise comes nearer; empty without a ratio of
-    every round or without a control.
+    every round, without a control, and for modes that cannot be compared.
     """
-    if found is None or noise is None:
+    if found is None or noise is None or found["not_shown"]:
         return ""
     inside = margin / noise
     equal = stats.equivalence(found["by_round"], inside) if inside > 1 else None
