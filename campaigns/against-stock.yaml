@@ -11,13 +11,15 @@ topic:
   leaders: [a]
   replication: 3
   settings: {min.insync.replicas: 2}
-load: {rate: 1000, size: 200}
+load: {rate: 970, size: 200}
 modes:
-  # As many blocks on either cluster: one that works less often is colder, and slower.
-  - {name: minisr, role: candidate, acks: min.insync.replicas, label: acks=min.insync.replicas, topic: {min.insync.racks: 2}}
+  # The same modes on both clusters: the JIT compiler makes its code for all that a broker has done.
   - {name: all, role: baseline, acks: all, label: acks=all, topic: {min.insync.racks: 2}}
   - {name: all-again, role: control, acks: all, label: acks=all once more, topic: {min.insync.racks: 2}}
   - {name: stock, role: stock, distribution: stock, acks: all, label: acks=all of stock Kafka}
   - {name: stock-again, role: stock-control, distribution: stock, acks: all, label: acks=all of stock Kafka once more}
-  - {name: stock-one, role: least, distribution: stock, acks: "1", label: acks=1 of stock Kafka}
-blocks: {rounds: 16, seconds: 10, settle: 1, warmup: 30} # 10,000 records carry a p99
+record: histogram
+# Short blocks: the speed of a machine changes within seconds, and all modes of a round are to meet the same.
+blocks: {rounds: 100, spare: 0, seconds: 0.22, settle: 0.04, warmup: 105} # 200 records carry a median
+# One compilation fills a processor for as long as such a block: it counts as measured, for stock and patched alike.
+limits: {cpu_busy: 1}

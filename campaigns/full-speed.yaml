@@ -16,13 +16,11 @@ topic:
   settings: {min.insync.replicas: 2, segment.bytes: 134217728, retention.bytes: 268435456, file.delete.delay.ms: 1000}
 load: {rate: 1000, size: 1000, connections: 2, unanswered_kib: 2048}
 modes:
-  # As many blocks on either cluster: one that works less often is colder, and slower.
-  - {name: minisr, role: candidate, acks: min.insync.replicas, label: acks=min.insync.replicas, topic: {min.insync.racks: 2}}
+  # The same modes on both clusters: the JIT compiler makes its code for all that a broker has done.
   - {name: all, role: baseline, acks: all, label: acks=all, topic: {min.insync.racks: 2}}
   - {name: all-again, role: control, acks: all, label: acks=all once more, topic: {min.insync.racks: 2}}
   - {name: stock, role: stock, distribution: stock, acks: all, label: acks=all of stock Kafka}
   - {name: stock-again, role: stock-control, distribution: stock, acks: all, label: acks=all of stock Kafka once more}
-  - {name: stock-one, role: least, distribution: stock, acks: "1", label: acks=1 of stock Kafka}
 # The second rate is beyond anybody: what is answered meanwhile is what the brokers can do.
 ramp: {rates: [1000, 1000000]}
 record: histogram

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
+import ctypes
 import os
+import time
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-import psutil
-
 _IDLE, _WAITING, _STOLEN = 3, 4, 7
 _PER_SECOND = os.sysconf("SC_CLK_TCK")
+_LIBC = ctypes.CDLL(None)
 
 
 @dataclass(frozen=True)
@@ -21,7 +22,7 @@ class CpuTicks:
     busy: int
     stolen: int
     all: int
-    own: Mapping[int, int] | None = None
+    own: Mapping[int, float] | None = None
 
     @classmethod
     def now(cls, pids: Iterable[int] | None = None) -> CpuTicks:
@@ -30,7 +31,7 @@ class CpuTicks:
         return cls.parse(Path("/proc/stat").read_text(encoding="ascii"), own)
 
     @classmethod
-    def parse(cls, stat: str, own: Mapping[int, int] | None = None) -> CpuTicks:
+    def parse(cls, stat: str, own: Mapping[int, float] | None = None) -> CpuTicks:
         """Takes them from the text of /proc/stat."""
         values = [int(v) for v in stat.splitlines()[0].split()[1:9]]
         return cls(sum(values) - values[_IDLE] - values[_WAITING], values[_STOLEN], sum(values), own)
@@ -49,7 +50,7 @@ class CpuTicks:
         if self.own is None or later.own is None:
             return shares
         own = sum(max(0, ticks - self.own.get(pid, 0)) for pid, ticks in later.own.items())
-        return {**shares, "cpu_own": round(own / span, 3)}
+        return {**shares, "cpu_own": min(1.0, round(own / span, 3))}  # `span` is in whole ticks
 
     def seconds_of(self, pids: Iterable[int], later: CpuTicks) -> float | None:
         """Processor time of these processes between two readings, s; None where one of them was not read both times."""
@@ -57,13 +58,16 @@ class CpuTicks:
         wanted = list(pids)
         if any(pid not in before or pid not in after for pid in wanted):
             return None
-        return round(sum(after[pid] - before[pid] for pid in wanted) / _PER_SECOND, 2)
+        return round(sum(after[pid] - before[pid] for pid in wanted) / _PER_SECOND, 6)
 
 
-def _of_process(pid: int) -> int | None:
-    """Ticks of a process and all its threads; None if it has ended."""
-    with suppress(psutil.Error):
-        used = psutil.Process(pid).cpu_times()
-        ticks: int = round((used.user + used.system) * _PER_SECOND)
-        return ticks
+def _of_process(pid: int) -> float | None:
+    """Ticks of a process and all its threads; None if it has ended.
+
+    They are read from its clock: /proc has whole ticks of 10 ms, which is several percent of a short block.
+    """
+    clock = ctypes.c_int()
+    if _LIBC.clock_getcpuclockid(pid, ctypes.byref(clock)) == 0:
+        with suppress(OSError):
+            return time.clock_gettime(clock.value) * _PER_SECOND
     return None

@@ -11,7 +11,7 @@ from harness.benchmark.workload import Mode, Workload
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.jvm_flags import QUICK
 from harness.common.wait import Pending, wait_for
-from harness.load.client import LoadClient
+from harness.load.client import LoadClient, LoadClientError
 from harness.load.command import Produce
 from harness.recording import electable_sets
 
@@ -57,8 +57,8 @@ class ModeRun:
 
     def wait_answered(self) -> None:
         """Waits until the paused clients have all their answers: the next mode must not share with their backlog."""
-        for client, after in [(client, len(client.lines)) for client in self.clients]:
-            _wait_answered(client, after)
+        for client in self.clients:
+            _wait_answered(client)
 
     def swaps(self, from_ns: int, until_ns: int) -> int:
         """The number of swaps in the electable sets of its topic between two times, ns since the epoch."""
@@ -128,10 +128,9 @@ def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list
     return [measured, replace(measured, producer=f"{mode.name}-background", acks=acks, rate=rate, seed=seed + 1)]
 
 
-def _wait_answered(client: LoadClient, after: int) -> None:
+def _wait_answered(client: LoadClient) -> None:
     def probe() -> bool | Pending:
-        line = next((line for line in reversed(client.lines[after:]) if line["event"] == "second"), None)
-        left = None if line is None else line["unanswered"]
-        return left == 0 or Pending("no status line" if left is None else f"{left} records without an answer")
+        left = client.totals()["unanswered"]
+        return left == 0 or Pending(f"{left} records without an answer")
 
-    wait_for("the client's last answers", probe, 120)
+    wait_for("the client's last answers", probe, 120, every=0.005, at_once=LoadClientError)

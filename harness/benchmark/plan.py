@@ -8,7 +8,7 @@ from typing import Any
 
 from harness.benchmark.workload import Blocks, Workload
 
-# The quantiles (per thousand) of the candidate that a run is about.
+# The quantiles (per thousand) that a run is about: of the candidate, or without one of stock.
 PRIMARY = (500, 990)
 
 
@@ -19,8 +19,9 @@ def planned(workload: Workload, seed: int, earlier: Sequence[dict[str, Any]]) ->
         parts = [f"rate-{rate:.10g}" for rate in workload.ramp.rates]
     plan, names = workload.blocks, [m.name for m in workload.modes]
     rows = order(plan.rounds + plan.spare, len(names), seed)
+    role = "candidate" if any(m.role == "candidate" for m in workload.modes) else "stock"
     endpoints = [
-        {"mode": "candidate", "against": "baseline", "part": part, "per_thousand": q} for part in parts for q in PRIMARY
+        {"mode": role, "against": "baseline", "part": part, "per_thousand": q} for part in parts for q in PRIMARY
     ]
     return {
         "rounds": plan.rounds,

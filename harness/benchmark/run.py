@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import time
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from pathlib import Path
@@ -65,7 +66,7 @@ def run_bench(
                 cluster.wait_in_sync()
         for cluster in clusters.values():
             cluster.progress = Progress()  # one line a block is enough
-        _warm_up(run, mode_runs, workload, progress)
+        _warm_up(run, mode_runs, workload, seed, progress)
 
         def turn(block: int, number: int, mode: int) -> list[str]:
             return _turn(run, workload, mode_runs[mode], block, number, seed, progress)
@@ -109,9 +110,9 @@ def _reported(workload: Workload, clusters: Mapping[tuple[str, int | None], Kafk
     }
 
 
-def _warm_up(run: RunFolder, mode_runs: list[ModeRun], workload: Workload, progress: Progress) -> None:
+def _warm_up(run: RunFolder, mode_runs: list[ModeRun], workload: Workload, seed: int, progress: Progress) -> None:
     """All modes at once: compiled code and filled caches are wanted here, not numbers. A closed loop goes as fast as it
-    is going to be measured: what it cannot send leaves no backlog.
+    is going to be measured: what it cannot send leaves no backlog. Followers are stalled as they will be.
     """
     seconds = workload.blocks.warmup
     rates = workload.ramp.rates if workload.ramp and workload.load.unanswered_kib else []
@@ -121,7 +122,10 @@ def _warm_up(run: RunFolder, mode_runs: list[ModeRun], workload: Workload, progr
             if rates:
                 mode_run.client.set_rate(rates[-1])
             mode_run.resume()
-        pause(seconds)
+        with ExitStack() as stack:
+            for cluster in {m.mode.cluster: m.cluster for m in mode_runs}.values():
+                stack.enter_context(stalled(cluster, workload.stalls, stall_seed(seed, 0, "warmup")))
+            pause(seconds)
         for mode_run in mode_runs:
             mode_run.pause()
             if rates:
@@ -240,6 +244,7 @@ def _part(
     if data["part"] == "fault":
         observed |= {"isr": mode_run.topics.in_sync(mode_run.mode.name), "replicas": mode_run.replicas}
     ended = mode_run.client.end()
+    ended_mono_ns = time.monotonic_ns()  # counting swaps reads the metadata log, which is no part of the block
     took, acked = (ended["mono_ns"] - begun["mono_ns"]) / 1e9, ended["acked"] - begun["acked"]
     observed |= {"acked": acked, "acked_per_s": round(acked / took, 1), "lag_p99_us": ended["lag_p99_us"]}
     if workload.ramp is not None:
@@ -249,7 +254,7 @@ def _part(
         observed["swaps"] = mode_run.swaps(begun_ns, begun_ns + round(seconds * 1e9))
     observed["invalid"] = reasons(workload, data | observed)
     observed["saturated"] = saturated(workload.limits, observed)
-    run.event("phase", "block", "end", {**data, **observed})
+    run.event("phase", "block", "end", {**data, **observed}, mono_ns=ended_mono_ns)
     observed["invalid"] += late(workload, observed)
     return observed
 

@@ -38,7 +38,8 @@ class Mode(Strict):
     role: Role = Field(
         "other",
         description="candidate is compared with baseline; control: the baseline once more; least: acks=1, the least "
-        "that a write can take; stock: the baseline on the unpatched distribution; stock-control: that once more; "
+        "that a write can take; stock: the baseline on the unpatched distribution, beside which a "
+        "workload without `fault` and `oracle` needs no candidate; stock-control: that once more; "
         "unaffected: the candidate on a topic without replicas on the brokers that the fault takes away: as much "
         "processor time is free, and nothing is broken",
     )
@@ -212,7 +213,9 @@ class Workload(Strict):
         twice = sorted({r for r in roles if r != "other" and roles.count(r) > 1})
         if twice:
             raise ValueError(f"modes: two have the role {twice[0]!r}")
-        for role in ("candidate", "baseline"):
+        # Distributions are compared with the same modes on both, and stock has no candidate.
+        of_distributions = "stock" in roles and not (self.fault or self.oracle)
+        for role in ("baseline",) if of_distributions else ("candidate", "baseline"):
             if roles.count(role) != 1:
                 raise ValueError(f"modes: exactly one must have the role {role!r}, not {roles.count(role)}")
         if self.fault is None and "unaffected" in roles:

@@ -66,6 +66,10 @@ class LoadClient(ABC):
         """
         return self._steer("end", "ended", timeout)
 
+    def totals(self, timeout: float = 10) -> dict[str, Any]:
+        """The numbers of records until now: sent, acked, unanswered, and errors by name."""
+        return self._steer("totals", "totals", timeout)
+
     @abstractmethod
     def kill(self) -> None:
         """Ends the client at once, without a summary; the record file keeps everything recorded so far."""

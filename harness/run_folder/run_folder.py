@@ -115,8 +115,16 @@ class RunFolder:
         """The folder for logs of the run."""
         return self.path / str(schema_file()["layout"]["logs"])
 
-    def event(self, kind: str, name: str, state: str = "point", data: Mapping[str, Any] | None = None) -> int:
-        """Appends one event now; returns its t_ns (epoch ns, from the run's one clock anchor)."""
+    def event(
+        self,
+        kind: str,
+        name: str,
+        state: str = "point",
+        data: Mapping[str, Any] | None = None,
+        *,
+        mono_ns: int | None = None,
+    ) -> int:
+        """Appends one event of now, or of `mono_ns`; returns its t_ns (epoch ns, from the run's one clock anchor)."""
         known = schema_file()["events"]
         if kind not in known["kinds"] or state not in known["states"]:
             raise RunFolderError(
@@ -124,7 +132,7 @@ class RunFolder:
                 observed=f"kind {kind!r} and state {state!r}",
                 do=f"use a kind of {', '.join(known['kinds'])} and a state of {', '.join(known['states'])}",
             )
-        mono = time.monotonic_ns()
+        mono = time.monotonic_ns() if mono_ns is None else mono_ns
         anchor = self.manifest["clock"]
         t_ns = int(anchor["epoch_ns"] + mono - anchor["mono_ns"])
         row = {"t_ns": t_ns, "mono_ns": mono, "kind": kind, "name": name, "state": state, "data": dict(data or {})}

@@ -12,6 +12,7 @@ import numpy as np
 import pytest
 from confluent_kafka import Producer
 
+from harness.common.wait import wait_for
 from harness.load.command import Produce
 from harness.load.records import read_acks, read_due, read_histograms, read_polls
 from harness.load.resident import ResidentClient
@@ -66,6 +67,22 @@ def test_a_window_reports_how_late_its_records_were_sent(broker: Broker, tmp_pat
         calm = running.end()
         running.drain(60)
     assert late["lag_p99_us"] > 900_000 > calm["lag_p99_us"]
+
+
+def test_totals_have_the_records_that_wait_for_an_answer(broker: Broker, tmp_path: Path) -> None:
+    spec = Produce("p1", broker.bootstrap, broker.topic("totals"), tmp_path / "p1", 100, duration=600, control=True)
+    with client(broker, spec, tmp_path) as running:
+        running.wait_line("resumed", 60)
+        broker.pause()
+        try:
+            before = running.totals()["sent"]
+            wait_for("more records", lambda: running.totals()["sent"] >= before + 3, 60)
+            sent = running.pause()["seq"]
+            assert running.totals()["unanswered"] > 0
+        finally:
+            broker.resume()
+        wait_for("all answers", lambda: running.totals()["unanswered"] == 0, 60)
+        assert running.drain(60)["acked"] == sent
 
 
 def test_counts_stand_for_the_records_due_in_their_window(broker: Broker, tmp_path: Path) -> None:

@@ -38,3 +38,13 @@ def test_cpu_usage_is_of_the_time_between_two_samples() -> None:
     seconds = mine.seconds_of([os.getpid()], CpuTicks.now([os.getpid()]))
     assert seconds is not None and 0.95 <= seconds <= time.process_time()
     assert mine.seconds_of([os.getpid(), 1], CpuTicks.now([os.getpid(), 1])) is None, "one was not read before"
+
+
+def test_processor_time_is_finer_than_a_tick() -> None:
+    pids, begun = [os.getpid()], time.process_time()
+    before = CpuTicks.now(pids)
+    until = time.process_time() + 0.002
+    while time.process_time() < until:
+        pass
+    seconds = before.seconds_of(pids, CpuTicks.now(pids))
+    assert seconds is not None and 0.002 <= seconds <= time.process_time() - begun

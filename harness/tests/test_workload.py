@@ -285,6 +285,15 @@ def test_a_background_producer_writes_to_the_topic_of_its_mode_with_acks_of_its_
         workload.checked({**swaps.model_dump(), "consume": True}, "here")
 
 
+@pytest.mark.parametrize("name", ["against-stock", "full-speed"])
+def test_distributions_are_compared_with_the_same_modes_and_no_candidate(name: str) -> None:
+    both = workload.load(name)
+    stock, patched = ([m.acks for m in both.modes if m.distribution == kind] for kind in ("stock", "rackspan"))
+    assert stock == patched == ["all", "all"]
+    with pytest.raises(RackspanError, match="exactly one must have the role 'candidate'"):
+        workload.checked({**both.model_dump(), "fault": {"how": "pause", "target": "c1"}}, "here")
+
+
 def test_a_block_that_is_about_swaps_and_has_none_is_invalid() -> None:
     swaps, observed = workload.load("electable-swaps"), {"cpu_busy": 0.1, "steal": 0, "stalls": 3, "swaps": 0}
     assert reasons(swaps, {**observed, "producer": "swaps"}) == ["no member of an electable set was replaced"]

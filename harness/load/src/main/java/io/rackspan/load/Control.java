@@ -76,8 +76,8 @@ final class Control {
                     default -> {
                         if (!others.test(line.trim())) {
                             System.err.println("unknown control line: observed '" + line
-                                + "'; write pause, resume or stop, and where records are sent also rate N; begin NAME"
-                                + " and end where they are counted");
+                                + "'; write pause, resume or stop, and where records are sent also rate N and totals;"
+                                + " begin NAME and end where they are counted");
                         }
                     }
                 }

@@ -142,6 +142,8 @@ final class ProduceRun {
                 mark("begun", Map.of());
             } else if (line.equals("end")) {
                 mark("ended", histograms == null ? counters.end() : histograms.end());
+            } else if (line.equals("totals")) {
+                mark("totals", Map.of());
             } else {
                 return false;
             }
