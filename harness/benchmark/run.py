@@ -57,7 +57,7 @@ def run_bench(
         run.update(
             spec={**_reported(workload, clusters), "campaign": place},
             versions={kind: c.distribution.version for (kind, _), c in clusters.items()},
-            patches=[name for c in clusters.values() for name in c.distribution.patches],
+            patches=list(dict.fromkeys(name for c in clusters.values() for name in c.distribution.patches)),
         )
         load = stack.enter_context(load_clients(run))
         with progress.step(f"{len(workload.modes)} topics and warm clients"):

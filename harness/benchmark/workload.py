@@ -209,7 +209,7 @@ class Workload(Strict):
             twice = sorted({v for v in values if values.count(v) > 1})
             if twice:
                 raise ValueError(f"modes: two have the {what} {twice[0]!r}")
-        roles = [m.role for m in self.modes]
+        roles: list[str] = [m.role for m in self.modes]
         twice = sorted({r for r in roles if r != "other" and roles.count(r) > 1})
         if twice:
             raise ValueError(f"modes: two have the role {twice[0]!r}")

@@ -143,7 +143,9 @@ def trials_findings(name: str, number_of: int, goals: list[dict[str, Any]], mode
 
 
 def during(part: str) -> str:
-    """The end of a phrase on the time of a fault; empty for the time before it."""
+    """The end of a phrase on the time of a fault or on a step of a ramp; empty for any other time."""
+    if part.startswith("rate-"):
+        return f" at {float(part.removeprefix('rate-')):,.10g} records/s"
     return " during the fault" if part == "fault" else ""
 
 

@@ -185,3 +185,24 @@ def test_a_ramp_gives_the_capacity_of_each_mode(tmp_path: Path) -> None:
     assert "Throughput at the knee" in page and "too few were answered" in page
     text = summary(document.build([part], []))
     assert "| acks=all | 100 | 99 | 2.00 ms | 6 of 6 |" in text and "| records | acknowledged |" not in text
+
+
+def test_a_ramp_with_an_invalid_step_gives_no_capacity(tmp_path: Path) -> None:
+    """Without its highest step a block would count with the rate of a lower one."""
+    seconds = dict.fromkeys(("minisr", "all", "again", "one"), 1.0)
+    two_parts = {"how": "pause", "target": "c1", "seconds": 1, "recover": 0}
+    path = bench_run(
+        tmp_path / "run", per_block=20, fault=two_parts, cpu_s=seconds, invalid={(1, "baseline"): ["busy"]}
+    )
+    events = [json.loads(line) for line in (path / "events.jsonl").read_text().splitlines()]
+    for data in (event["data"] for event in events if event["name"] == "block"):
+        rate = {"quiet": 900, "fault": 2000}[data["part"]]
+        data |= {"part": f"rate-{rate}", "rate": rate, "acked_per_s": rate, "beyond": ""}
+    (path / "events.jsonl").write_text("".join(f"{json.dumps(event)}\n" for event in events))
+    workload(path, fault=None, ramp={"rates": [900, 2000]})
+    part = plain_counts.part(path)
+    assert part["bench"]["knee"]["ratios"]["candidate"]["by_round"] == [1.0] * 5
+    assert part["bench"]["processor_time"]["again"]["rounds"] == 5
+    text = summary(document.build([part], []))
+    assert text.index("| acks=all, at 900 records/s |") < text.index("| acks=all, at 2,000 records/s |")
+    assert "1 of 6 of acks=all at 2,000 records/s" in text

@@ -114,3 +114,10 @@ def test_the_first_screen_has_the_ratio_over_trials_in_place_of_those_of_each(tm
     assert _goal(parts[0]["bench"])["verdict"] == GOAL_MET
     (row,) = (row for row in document.build(parts, [])["ratios"] if row["what"] == WHAT)
     assert row["run"].endswith(", 6 trials") and row["mark"] == "?"
+
+
+def test_the_latency_of_stock_once_more_is_a_control_over_trials(tmp_path: Path) -> None:
+    """The cache keeps a run's part as JSON, whose keys are texts."""
+    part = json.loads(json.dumps(plain_counts.part(_run(tmp_path / "run", per_block=250))))
+    median = trials.over_trials([part] * 6)[0]["goals"][0]
+    assert median["what"].startswith("p50") and median["noise"] is not None

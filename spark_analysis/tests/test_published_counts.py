@@ -32,11 +32,13 @@ def differing(counts: Path, results: Path) -> list[str]:
 
 
 @pytest.mark.skipif(not PUBLISHED, reason="no published page has its counts in docs/results/counts yet")
-@pytest.mark.timeout(1200)  # two minutes beside other stages, and more with each published run
-def test_each_published_page_is_the_page_of_its_counts() -> None:
-    for counts in PUBLISHED:
-        again = f"./rackspan report --from-counts {counts.relative_to(ROOT)} --into docs/results/{counts.name}.md"
-        assert differing(counts, RESULTS) == [], f"write the page again: {again}"
+@pytest.mark.timeout(2400)  # the twelve trials beside stock take four minutes of a processor
+@pytest.mark.parametrize(
+    "counts", [pytest.param(c, id=c.name, marks=[pytest.mark.variant] if c.name == "stock" else []) for c in PUBLISHED]
+)
+def test_each_published_page_is_the_page_of_its_counts(counts: Path) -> None:
+    again = f"./rackspan report --from-counts {counts.relative_to(ROOT)} --into docs/results/{counts.name}.md"
+    assert differing(counts, RESULTS) == [], f"write the page again: {again}"
 
 
 def test_another_figure_in_a_published_page_is_noticed(tmp_path: Path) -> None:

@@ -10,6 +10,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from spark_analysis.report.benchmark.rounds import Variant
+from spark_analysis.report.words import during
 from spark_analysis.statistics.selection import Selected, not_selected
 from spark_analysis.statistics.verdict_words import NOT_SHOWN
 
@@ -84,7 +85,7 @@ def selected(found: Sequence[Mapping[str, Any]], modes: Sequence[Mapping[str, An
         for part in dict.fromkeys([*of_every_mode, *(b["part"] for b in mine)]):
             blocks = [b for b in mine if b["part"] == part]
             missing = len(rounds - {b["pair"] for b in (blocks if part == FAULT else mine)})
-            label = mode["label"] + (" during the fault" if part == FAULT else "")
+            label = mode["label"] + during(part)
             itself = frozenset(b["pair"] for b in blocks if b["saturated"])
             invalid = sum(bool(b["invalid"]) for b in blocks) + missing
             out[mode["role"], part] = Selected(label, len(blocks) + missing, invalid, itself, missing)
@@ -96,7 +97,7 @@ def of_all_parts(selection: Mapping[Variant, Selected], role: str) -> Selected |
     mine = [of for (name, _), of in selection.items() if name == role]
     if not mine:
         return None
-    label = mine[0].label.removesuffix(" during the fault")
+    label = mine[0].label.removesuffix(during(next(part for name, part in selection if name == role)))
     saturated = frozenset[int]().union(*(of.saturated for of in mine))
     ran, invalid, missing = (sum(getattr(of, name) for of in mine) for name in ("ran", "invalid", "missing"))
     return Selected(label, ran, invalid, saturated, missing)

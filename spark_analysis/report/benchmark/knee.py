@@ -15,12 +15,15 @@ RAMP = "ramp"
 
 
 def steps(events: Sequence[dict[str, Any]], invalid: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Valid steps in the order in which they ran: role, mode, pair, rate and results."""
+    """Valid steps in the order in which they ran: role, mode, pair, rate, results, and ``spoilt``: another step of
+    the block is invalid.
+    """
+    spoilt = {b["block"] for b in invalid}
     skipped = {(b["block"], b["part"]) for b in invalid}
     ended = [e["data"] for e in events if (e["kind"], e["name"], e["state"]) == ("phase", "block", "end")]
     kept = ("block", "part", "pair", "mode", "role", "rate", "acked_per_s", "p99_us", "lag_p99_us", "beyond")
     return [
-        {name: data.get(name) for name in kept}
+        {name: data.get(name) for name in kept} | {"spoilt": data["block"] in spoilt}
         for data in ended
         if "rate" in data and (data["block"], data["part"]) not in skipped
     ]
@@ -35,7 +38,8 @@ def knee(
     """Per mode and rate the medians over rounds; per mode its capacity: the most answers a second of any step, and the
     highest rate that was sustained, each the median over rounds; and the ratios of the former by round.
     """
-    most = _most(found)
+    # Without its highest step a block would count with the rate of a lower one.
+    most = _most([step for step in found if not step.get("spoilt")])
 
     def not_shown(*roles: str) -> str:
         return not_shown_of_all_parts(selection, off_plan, *roles)

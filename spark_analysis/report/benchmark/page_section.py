@@ -29,6 +29,7 @@ from spark_analysis.report.benchmark.plan import against_plan
 from spark_analysis.report.benchmark.raw import Raw
 from spark_analysis.report.benchmark.rounds import Rounds, Variant
 from spark_analysis.report.section import Section
+from spark_analysis.report.words import during
 from spark_analysis.statistics import counts
 from spark_analysis.statistics.counts import RECORDS, VALUE
 from spark_analysis.statistics.selection import Selected
@@ -216,11 +217,16 @@ def _rates(
     totals = table.group_by(["role", "part"]).aggregate([(RECORDS, "sum"), ("answered", "sum")]).to_pylist()
     found = {}
     for mode in modes:
-        for row in sorted((r for r in totals if r["role"] == mode["role"]), key=lambda r: -len(r["part"])):
-            label = mode["label"] + (" during the fault" if row["part"] == FAULT else "")
+        for row in sorted((r for r in totals if r["role"] == mode["role"]), key=_order_of_parts):
+            label = mode["label"] + during(row["part"])
             numbers = int(row[f"{RECORDS}_sum"]), int(row["answered_sum"]), (lost or {}).get(mode["role"], 0)
             found[mode["role"], row["part"]] = Success(label, *numbers, done)
     return found
+
+
+def _order_of_parts(row: Mapping[str, Any]) -> float:
+    """Steps of a ramp by their rate; other parts stay as they ran."""
+    return 0 if row["part"] in (QUIET, FAULT) else float(row["part"].removeprefix("rate-"))
 
 
 def _shown(success: Mapping[Variant, Success]) -> list[dict[str, Any]]:

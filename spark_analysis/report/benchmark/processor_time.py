@@ -22,7 +22,9 @@ def processor_time(
     fault, in which most was acknowledged: of a ramp that is full speed. None where a valid block does not have it.
     ``not_shown`` is the verdict where two roles cannot be compared, else empty.
     """
-    valid = [b for b in blocks if not b["invalid"] and b["part"] != FAULT]
+    # A lower step of a ramp cannot stand for an invalid one: its batches are smaller.
+    spoilt = {b["block"] for b in blocks if b["invalid"] and b["part"] != FAULT}
+    valid = [b for b in blocks if b["block"] not in spoilt and b["part"] != FAULT]
     if not valid or any(b["brokers_cpu_s"] is None or b["acked"] is None for b in valid):
         return None
     rows = _of_rounds(valid)

@@ -93,9 +93,9 @@ def _again(bench: dict[str, Any], of: int | str) -> dict[str, Any] | None:
 
 def _stock_again(bench: dict[str, Any], of: int | str) -> dict[str, Any] | None:
     """The ratio of stock once more to stock."""
-    of_measure: dict[int | str, dict[str, Any] | None] = {
+    of_measure: dict[str, dict[str, Any] | None] = {
         **bench["stock_again"],
         "throughput": bench["knee"] and bench["knee"]["stock_again"],
         PROCESSOR_TIME: bench["processor_time"] and bench["processor_time"]["stock_again"],
     }
-    return of_measure.get(of)
+    return of_measure[str(of)]

@@ -78,7 +78,7 @@ def _stock(data: dict[str, Any], measured: Rounds) -> list[dict[str, Any]]:
     if not any(m["role"] == "stock" for m in data["modes"]):
         return []
     variants = ("baseline", QUIET), ("stock", QUIET)
-    noise = {q: _noise(data, noise_at(data["noise"], QUIET, q), data["stock_again"][q]) for q in (500, 990)}
+    noise = {q: _noise(data, noise_at(data["noise"], QUIET, q), data["stock_again"][str(q)]) for q in (500, 990)}
     latencies = [against_stock(q, measured.ratio(*variants, q), noise[q]) for q in (500, 990)]
     return [*latencies, *_processor_time(data)]
 
