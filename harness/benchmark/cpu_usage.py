@@ -50,7 +50,7 @@ class CpuTicks:
         if self.own is None or later.own is None:
             return shares
         own = sum(max(0, ticks - self.own.get(pid, 0)) for pid, ticks in later.own.items())
-        return {**shares, "cpu_own": min(1.0, round(own / span, 3))}  # `span` is in whole ticks
+        return {**shares, "cpu_own": min(1.0, round(own / span, 3))}  # `span` is rounded to ticks
 
     def seconds_of(self, pids: Iterable[int], later: CpuTicks) -> float | None:
         """Processor time of these processes between two readings, s; None where one of them was not read both times."""
@@ -64,7 +64,7 @@ class CpuTicks:
 def _of_process(pid: int) -> float | None:
     """Ticks of a process and all its threads; None if it has ended.
 
-    They are read from its clock: /proc has whole ticks of 10 ms, which is several percent of a short block.
+    They are read from its clock: /proc rounds to ticks of 10 ms, which is several percent of a short block.
     """
     clock = ctypes.c_int()
     if _LIBC.clock_getcpuclockid(pid, ctypes.byref(clock)) == 0:

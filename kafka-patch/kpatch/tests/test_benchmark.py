@@ -65,7 +65,7 @@ def test_no_verdict_is_given_within_the_noise_of_stock(ratio: float, again: floa
     assert verdict([ratio] * 6, [1.0] * 5 + [again], 1.15) == "not shown"
 
 
-def test_a_cell_without_a_bound_is_not_left_out() -> None:
+def test_a_cell_without_a_bound_is_not_omitted() -> None:
     with pytest.raises(ValueError, match="list"):
         table([Round([_cell("off", 1.0)], [_cell("off", 1.0)], [_cell("new", 1.0)])])
 
