@@ -11,6 +11,8 @@ NO_UNAFFECTED = f"{NOT_SHOWN}no control that frees the same processor time"
 NO_ANSWER = f"{NOT_SHOWN}no answer in either mode"
 # Of a ratio.
 IMPROVED, REGRESSED, WITHIN_NOISE, NOT_ENOUGH = "improved", "regressed", "within noise", "not enough runs"
+# Of the control, in place of the first two.
+DIFFERS = "differs from itself"
 # Of a goal; also NOT_ENOUGH.
 GOAL_MET, FLOOR_MET, BEYOND = "meets the goal", "meets the floor", "does not meet the floor"
 ACROSS = f"{NOT_SHOWN}the interval reaches across the floor"

@@ -10,9 +10,12 @@ from typing import Any
 import pytest
 from pyspark.sql import SparkSession
 
+from spark_analysis.input.folders import read_folders
 from spark_analysis.report import document, markdown, render, words
 from spark_analysis.report.benchmark.goals import GOALS, verdict
+from spark_analysis.report.benchmark.trials import over_trials
 from spark_analysis.report.markdown import summary
+from spark_analysis.report.run_part import part_of
 from spark_analysis.statistics import histograms
 from spark_analysis.statistics.verdict_words import ACROSS, BEYOND, GOAL_MET, NO_CONTROL
 from spark_analysis.tests import plain_counts
@@ -123,6 +126,18 @@ def test_p6_stalled_followers_need_a_sample_that_carries_the_quantile(spark: Spa
     assert [b["invalid"] for b in data["invalid"]] == [["no follower was stalled"]]
 
 
+def test_p6_is_evaluated_for_each_mode_that_answers_early(spark: SparkSession, tmp_path: Path) -> None:
+    slow = {"role": "set", "acks": "min.insync.replicas", "label": "level 2"}  # waits as long as acks=all
+    path = counted(bench_run(tmp_path / "run", of_modes={"least": slow}), times=100)
+    workload(path, stalls={"nodes": ["b1", "c1"], "seconds": 0.05, "every": 1.6})
+    part = part_of(spark, read_folders([path])[0][0]).data
+    for rows in (part["bench"]["goals"], over_trials([part] * 6)[0]["goals"]):
+        assert [(row["what"].split(", ")[-1], row["verdict"]) for row in rows] == [
+            ("candidate / acks=all", "meets the floor"),
+            ("level 2 / acks=all", BEYOND),
+        ]
+
+
 @pytest.mark.parametrize("how", ["stalls", "pause", "kill"])
 @pytest.mark.parametrize("role", ["candidate", "baseline"])
 def test_goals_are_not_evaluated_for_modes_that_they_do_not_speak_of(tmp_path: Path, how: str, role: str) -> None:
@@ -187,20 +202,31 @@ def test_a_ramp_gives_the_capacity_of_each_mode(tmp_path: Path) -> None:
     assert "| acks=all | 100 | 99 | 2.00 ms | 6 of 6 |" in text and "| records | acknowledged |" not in text
 
 
-def test_a_ramp_with_an_invalid_step_gives_no_capacity(tmp_path: Path) -> None:
-    """Without its highest step a block would count with the rate of a lower one."""
+def ramp(path: Path, rounds: int, invalid: dict[tuple[int, str], list[str] | None]) -> dict[str, Any]:
+    """The part of a run with two steps in each block; those that are ``invalid`` are second ones."""
     seconds = dict.fromkeys(("minisr", "all", "again", "one"), 1.0)
     two_parts = {"how": "pause", "target": "c1", "seconds": 1, "recover": 0}
-    path = bench_run(
-        tmp_path / "run", per_block=20, fault=two_parts, cpu_s=seconds, invalid={(1, "baseline"): ["busy"]}
-    )
+    bench_run(path, rounds=rounds, per_block=20, fault=two_parts, cpu_s=seconds, invalid=invalid)
     events = [json.loads(line) for line in (path / "events.jsonl").read_text().splitlines()]
     for data in (event["data"] for event in events if event["name"] == "block"):
         rate = {"quiet": 900, "fault": 2000}[data["part"]]
         data |= {"part": f"rate-{rate}", "rate": rate, "acked_per_s": rate, "beyond": ""}
     (path / "events.jsonl").write_text("".join(f"{json.dumps(event)}\n" for event in events))
     workload(path, fault=None, ramp={"rates": [900, 2000]})
-    part = plain_counts.part(path)
+    return plain_counts.part(path)
+
+
+def test_the_imbalance_of_ramps_is_counted_by_block(tmp_path: Path) -> None:
+    """Two of twenty steps are within a tenth; two of ten blocks are not."""
+    data = ramp(tmp_path / "run", 10, {(block, "baseline"): ["busy"] for block in range(8)})["bench"]
+    reason = "not shown: 0 of 10 blocks invalid with acks=min.insync.replicas, 2 of 10 with acks=all"
+    assert data["knee"]["ratios"]["candidate"]["verdict"] == reason
+    assert data["processor_time"]["modes"][0]["ratio"]["verdict"] == reason
+
+
+def test_a_ramp_with_an_invalid_step_gives_no_capacity(tmp_path: Path) -> None:
+    """Without its highest step a block would count with the rate of a lower one."""
+    part = ramp(tmp_path / "run", 6, {(1, "baseline"): ["busy"]})
     assert part["bench"]["knee"]["ratios"]["candidate"]["by_round"] == [1.0] * 5
     assert part["bench"]["processor_time"]["again"]["rounds"] == 5
     text = summary(document.build([part], []))

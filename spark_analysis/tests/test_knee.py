@@ -62,3 +62,8 @@ def test_a_run_off_its_plan_has_no_headline_about_throughput() -> None:
     data = found({"candidate": 190.0, "baseline": 100.0, "control": 100.0}, reason)
     assert data["ratios"]["candidate"]["verdict"] == reason
     assert said(data) == f"ramp: acks=-2 and acks=all are not compared, {reason}."
+
+
+@pytest.mark.parametrize("control", [95.0, 105.0])
+def test_a_control_is_neither_better_nor_worse(control: float) -> None:
+    assert found({"baseline": 100.0, "control": control})["ratios"]["control"]["verdict"] == "differs from itself"

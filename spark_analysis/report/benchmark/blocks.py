@@ -14,7 +14,7 @@ from spark_analysis.report.words import during
 from spark_analysis.statistics.selection import Selected, not_selected
 from spark_analysis.statistics.verdict_words import NOT_SHOWN
 
-QUIET, FAULT = "quiet", "fault"
+QUIET, FAULT, RAMP = "quiet", "fault", "ramp"
 # A send lag that grows by this share of its limit within a block will exceed it: the load client is saturated.
 FALLING_BEHIND = 0.3
 # A block that lacks more than this share of the records that its rate makes due was not recorded in full; where gaps
@@ -92,20 +92,24 @@ def selected(found: Sequence[Mapping[str, Any]], modes: Sequence[Mapping[str, An
     return out
 
 
-def of_all_parts(selection: Mapping[Variant, Selected], role: str) -> Selected | None:
-    """The same of a mode, its parts taken together; None without any."""
-    mine = [of for (name, _), of in selection.items() if name == role]
-    if not mine:
-        return None
-    label = mine[0].label.removesuffix(during(next(part for name, part in selection if name == role)))
-    saturated = frozenset[int]().union(*(of.saturated for of in mine))
-    ran, invalid, missing = (sum(getattr(of, name) for of in mine) for name in ("ran", "invalid", "missing"))
-    return Selected(label, ran, invalid, saturated, missing)
+def spoilt(found: Sequence[Mapping[str, Any]]) -> set[int]:
+    """The blocks with an invalid part besides their fault. A lower step of a ramp cannot stand for an invalid one."""
+    return {b["block"] for b in found if b["invalid"] and b["part"] != FAULT}
 
 
-def not_shown_of_all_parts(selection: Mapping[Variant, Selected], off_plan: str, *roles: str) -> str:
-    """The verdict where modes cannot be compared, all parts of their blocks taken together; empty if they can."""
-    reason = not_selected(*(of for role in roles if (of := of_all_parts(selection, role)) is not None))
+def selected_ramps(found: Sequence[Mapping[str, Any]], modes: Sequence[Mapping[str, Any]]) -> dict[Variant, Selected]:
+    """As `selected`, with all steps of a block as one part, RAMP."""
+    invalid, saturated = spoilt(found), {b["block"] for b in found if b["saturated"]}
+    ramps = [
+        {**step, "part": RAMP, "invalid": block in invalid, "saturated": block in saturated}
+        for block, step in {b["block"]: b for b in found}.items()
+    ]
+    return selected(ramps, modes)
+
+
+def ramps_not_shown(ramps: Mapping[Variant, Selected], off_plan: str, *roles: str) -> str:
+    """The verdict where the ramps of modes cannot be compared; empty if they can."""
+    reason = not_selected(*(ramps[role, RAMP] for role in roles if (role, RAMP) in ramps))
     return off_plan or (f"{NOT_SHOWN}{reason}" if reason else "")
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from spark_analysis.report.benchmark.rounds import BY_ROUND, Rounds, noise_of
+from spark_analysis.report.benchmark.rounds import BY_ROUND, Rounds, noise_and_verdict, noise_of
 from spark_analysis.statistics import label_swap, stats
 from spark_analysis.statistics.counts import QUANTILES
 from spark_analysis.statistics.verdict_words import IMPROVED, NOT_ENOUGH, REGRESSED, WITHIN_NOISE
@@ -65,8 +65,7 @@ def compared(
                 if mode["role"] != "baseline" and found is not None:
                     primary = (mode["role"], part, q) in primaries
                     place = {"mode": mode["label"], "role": mode["role"], "part": part, "per_thousand": q}
-                    factor = 1.0 if mode["role"] == "control" else noise_at(noise, part, q)
-                    out.append({**place, **found, "primary": primary, "noise": factor})
+                    out.append({**place, **found, "primary": primary, "noise": noise_at(noise, part, q)})
     _adjust(out)
     return out
 
@@ -78,7 +77,7 @@ def _adjust(rows: list[dict[str, Any]]) -> None:
     adjusted = stats.holm([r["p"] for r in family])
     for row in rows:
         row["p_holm"] = None
-        row["verdict"] = row["not_shown"] or stats.verdict(row["low"], row["high"], row["noise"])
+        row |= noise_and_verdict(row["role"], row, row["noise"])
     for row, p in zip(family, adjusted, strict=True):
         row["p_holm"] = p
         if p > stats.ALPHA and row["verdict"] in (IMPROVED, REGRESSED):

@@ -5,6 +5,7 @@ Numbers are those of the project's performance goals (P0 to P8); a floor must ho
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -92,6 +93,11 @@ NOT_MEASURED: dict[str, Any] = {"estimate": None, "low": None, "high": None, "ro
 def of_the_ideal(goal: Goal, ideal_ms: float) -> Goal:
     """The goal with its limits in ms, where they are shares of an ideal time."""
     return replace(goal, goal=float(f"{goal.goal * ideal_ms:.3g}"), floor=float(f"{goal.floor * ideal_ms:.3g}"))
+
+
+def of_mode(goal: Goal, mode: Mapping[str, Any]) -> Goal:
+    """The goal with the label of another mode in place of the candidate."""
+    return goal if mode["role"] == "candidate" else replace(goal, what=goal.what.replace("candidate", mode["label"]))
 
 
 def evaluated(

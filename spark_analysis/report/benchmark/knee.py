@@ -6,24 +6,21 @@ from collections.abc import Mapping, Sequence
 from statistics import median
 from typing import Any
 
-from spark_analysis.report.benchmark.blocks import not_shown_of_all_parts
-from spark_analysis.report.benchmark.rounds import Variant, divided, noise_of, per_round
-from spark_analysis.statistics import stats
+from spark_analysis.report.benchmark.blocks import RAMP, ramps_not_shown, spoilt
+from spark_analysis.report.benchmark.rounds import Variant, divided, noise_and_verdict, noise_of, per_round
 from spark_analysis.statistics.selection import Selected
-
-RAMP = "ramp"
 
 
 def steps(events: Sequence[dict[str, Any]], invalid: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
     """Valid steps in the order in which they ran: role, mode, pair, rate, results, and ``spoilt``: another step of
     the block is invalid.
     """
-    spoilt = {b["block"] for b in invalid}
+    blocks = spoilt(invalid)
     skipped = {(b["block"], b["part"]) for b in invalid}
     ended = [e["data"] for e in events if (e["kind"], e["name"], e["state"]) == ("phase", "block", "end")]
     kept = ("block", "part", "pair", "mode", "role", "rate", "acked_per_s", "p99_us", "lag_p99_us", "beyond")
     return [
-        {name: data.get(name) for name in kept} | {"spoilt": data["block"] in spoilt}
+        {name: data.get(name) for name in kept} | {"spoilt": data["block"] in blocks}
         for data in ended
         if "rate" in data and (data["block"], data["part"]) not in skipped
     ]
@@ -32,7 +29,7 @@ def steps(events: Sequence[dict[str, Any]], invalid: Sequence[dict[str, Any]]) -
 def knee(
     modes: Sequence[dict[str, Any]],
     found: Sequence[dict[str, Any]],
-    selection: Mapping[Variant, Selected],
+    ramps: Mapping[Variant, Selected],
     off_plan: str,
 ) -> dict[str, Any]:
     """Per mode and rate the medians over rounds; per mode its capacity: the most answers a second of any step, and the
@@ -42,14 +39,14 @@ def knee(
     most = _most([step for step in found if not step.get("spoilt")])
 
     def not_shown(*roles: str) -> str:
-        return not_shown_of_all_parts(selection, off_plan, *roles)
+        return ramps_not_shown(ramps, off_plan, *roles)
 
     ratios = {
         role: per_round(most, (role, RAMP), ("baseline", RAMP), _per_s, not_shown(role, "baseline"))
         for role in (m["role"] for m in modes)
         if role != "baseline"
     }
-    noise = {role: 1.0 if role == "control" else noise_of(ratios.get("control")) for role in ratios}
+    noise = noise_of(ratios.get("control"))
     return {
         "steps": [row for mode in modes for row in _table(mode, [s for s in found if s["role"] == mode["role"]])],
         "capacity": [
@@ -64,7 +61,7 @@ def knee(
             for mode in modes
             if (mine := [r for r in most if r["role"] == mode["role"]])
         ],
-        "ratios": {role: found and _with_verdict(found, noise[role]) for role, found in ratios.items()},
+        "ratios": {role: found and _with_verdict(role, found, noise) for role, found in ratios.items()},
         # The other way: the patched brokers over the unpatched ones.
         "over_stock": per_round(most, ("baseline", RAMP), ("stock", RAMP), _per_s, not_shown("baseline", "stock")),
         "stock_again": per_round(
@@ -73,10 +70,10 @@ def knee(
     }
 
 
-def _with_verdict(row: dict[str, Any], noise: float | None) -> dict[str, Any]:
+def _with_verdict(role: str, row: dict[str, Any], noise: float | None) -> dict[str, Any]:
     """The row with its noise and its verdict: that of the inverse, since more answers are better, as less time is."""
     low, high = (None if row[end] is None else divided(1.0, row[end]) for end in ("high", "low"))
-    return {**row, "noise": noise, "verdict": row["not_shown"] or stats.verdict(low, high, noise)}
+    return row | noise_and_verdict(role, row | {"low": low, "high": high}, noise)
 
 
 def _per_s(row: dict[str, Any]) -> float:

@@ -17,8 +17,9 @@ from spark_analysis.report.benchmark.blocks import (
     QUIET,
     counted,
     evaluate_blocks,
-    not_shown_of_all_parts,
+    ramps_not_shown,
     selected,
+    selected_ramps,
     slowest,
     swaps,
 )
@@ -118,19 +119,18 @@ def section(raw: Raw) -> Section:
         else None
     )
     steps = knee.steps(raw.events, data["invalid"]) if spec.get("ramp") else []
-    data["knee"] = knee.knee(spec["modes"], steps, selection, plan["not_shown"]) if spec.get("ramp") else None
-    data["processor_time"] = processor_time.processor_time(spec["modes"], found, _not_shown(data, selection, measured))
+    ramps = selected_ramps(found, spec["modes"]) if spec.get("ramp") else {}
+    data["knee"] = knee.knee(spec["modes"], steps, ramps, plan["not_shown"]) if spec.get("ramp") else None
+    data["processor_time"] = processor_time.processor_time(spec["modes"], found, _not_shown(ramps, measured))
     data["swaps"] = swaps(found, spec["modes"])
     data["goals"] = verdicts.goals(data, measured)
     return Section(data, tables)
 
 
-def _not_shown(
-    data: Mapping[str, Any], selection: Mapping[Variant, Selected], measured: Rounds
-) -> Callable[[str, str], str]:
+def _not_shown(ramps: Mapping[Variant, Selected], measured: Rounds) -> Callable[[str, str], str]:
     """The verdict where two modes cannot be compared, else empty. A ramp always leaves records without an answer."""
-    if data["knee"]:
-        return partial(not_shown_of_all_parts, selection, measured.off_plan)
+    if ramps:
+        return partial(ramps_not_shown, ramps, measured.off_plan)
     return lambda above, below: measured.not_shown((above, QUIET), (below, QUIET))
 
 

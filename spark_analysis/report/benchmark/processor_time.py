@@ -7,9 +7,8 @@ from collections.abc import Callable, Mapping, Sequence
 from statistics import median
 from typing import Any
 
-from spark_analysis.report.benchmark.blocks import FAULT
-from spark_analysis.report.benchmark.rounds import noise_of, per_round
-from spark_analysis.statistics import stats
+from spark_analysis.report.benchmark.blocks import FAULT, spoilt
+from spark_analysis.report.benchmark.rounds import noise_and_verdict, noise_of, per_round
 
 _COST = "cost"
 
@@ -22,9 +21,8 @@ def processor_time(
     fault, in which most was acknowledged: of a ramp that is full speed. None where a valid block does not have it.
     ``not_shown`` is the verdict where two roles cannot be compared, else empty.
     """
-    # A lower step of a ramp cannot stand for an invalid one: its batches are smaller.
-    spoilt = {b["block"] for b in blocks if b["invalid"] and b["part"] != FAULT}
-    valid = [b for b in blocks if b["block"] not in spoilt and b["part"] != FAULT]
+    invalid = spoilt(blocks)
+    valid = [b for b in blocks if b["block"] not in invalid and b["part"] != FAULT]
     if not valid or any(b["brokers_cpu_s"] is None or b["acked"] is None for b in valid):
         return None
     rows = _of_rounds(valid)
@@ -39,8 +37,7 @@ def processor_time(
         if mine:
             row = {"mode": mode["label"], "role": mode["role"], "seconds": median(mine), "rounds": len(mine)}
             beside = None if mode["role"] == "baseline" else ratio(mode["role"], "baseline")
-            noise = 1.0 if mode["role"] == "control" else noise_of(again)
-            found.append({**row, "ratio": beside and _with_verdict(beside, noise)})
+            found.append({**row, "ratio": beside and beside | noise_and_verdict(mode["role"], beside, noise_of(again))})
     return {
         "modes": found,
         "again": again,
@@ -68,7 +65,3 @@ def _per_million(block: Mapping[str, Any]) -> float:
 
 def _seconds(row: Mapping[str, Any]) -> float:
     return float(row["seconds"])
-
-
-def _with_verdict(row: dict[str, Any], noise: float | None) -> dict[str, Any]:
-    return {**row, "noise": noise, "verdict": row["not_shown"] or stats.verdict(row["low"], row["high"], noise)}

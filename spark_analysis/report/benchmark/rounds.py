@@ -15,7 +15,7 @@ from spark_analysis.statistics import label_swap, stats
 from spark_analysis.statistics.counts import carried, quantile
 from spark_analysis.statistics.selection import Selected, not_selected
 from spark_analysis.statistics.success import Success, not_comparable
-from spark_analysis.statistics.verdict_words import NO_ANSWER, NOT_SHOWN
+from spark_analysis.statistics.verdict_words import DIFFERS, IMPROVED, NO_ANSWER, NOT_SHOWN, REGRESSED
 
 # The role of a mode and the part of its blocks.
 Variant = tuple[str, str]
@@ -177,6 +177,15 @@ def ratios(values: Sequence[float | None], not_shown: str = "") -> dict[str, Any
 def noise_of(again: dict[str, Any] | None) -> float | None:
     """The factor by which the baseline differed from its control, from their ratio; None where that is not known."""
     return None if again is None or again["not_shown"] else stats.noise_factor(again["low"], again["high"])
+
+
+def noise_and_verdict(role: str, ratio: Mapping[str, Any], noise: float | None) -> dict[str, Any]:
+    """Noise and verdict of a mode's ratio to the baseline, of which less is better. The control is the noise, and so
+    neither better nor worse.
+    """
+    noise = 1.0 if role == "control" else noise
+    verdict = ratio["not_shown"] or stats.verdict(ratio["low"], ratio["high"], noise)
+    return {"noise": noise, "verdict": DIFFERS if role == "control" and verdict in (IMPROVED, REGRESSED) else verdict}
 
 
 def worst(noises: Sequence[float | None]) -> float | None:

@@ -13,7 +13,7 @@ from dataclasses import replace
 from typing import Any
 
 from spark_analysis.report import words
-from spark_analysis.report.benchmark.goals import GOALS, PROCESSOR_TIME, evaluated
+from spark_analysis.report.benchmark.goals import GOALS, PROCESSOR_TIME, evaluated, of_mode
 from spark_analysis.report.benchmark.rounds import differences, noise_of, ratios, worst
 from spark_analysis.report.benchmark.verdicts import against_stock, has_stock_control
 from spark_analysis.statistics.verdict_words import NOT_HERE, NOT_SHOWN
@@ -37,7 +37,9 @@ def over_trials(parts: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
 
 def _together(runs: Sequence[dict[str, Any]]) -> dict[str, Any]:
     goals = []
-    for (name, of), goal in GOALS.items():
+    modes = runs[0]["spec"]["workload"]["modes"]
+    of_each_mode = {of_mode(goal, mode): key for key, goal in GOALS.items() for mode in modes}
+    for goal, (name, of) in of_each_mode.items():
         rows = [row for run in runs for row in run["bench"]["goals"] if (row["id"], row["what"]) == (name, goal.what)]
         # A goal that a run cannot measure, several runs cannot either.
         answered = [row for row in rows if not row["verdict"].startswith(NOT_HERE)]
@@ -60,7 +62,7 @@ def _together(runs: Sequence[dict[str, Any]]) -> dict[str, Any]:
                 row = evaluated(goal, found, worst([row["noise"] for row in answered]))
             goals.append({**row, "by_trial": found["by_round"]})
     name = runs[0]["name"]
-    findings = words.trials_findings(name, len(runs), goals, runs[0]["spec"]["workload"]["modes"])
+    findings = words.trials_findings(name, len(runs), goals, modes)
     return {"name": name, "runs": [run["run_id"] for run in runs], "goals": goals, "findings": findings}
 
 

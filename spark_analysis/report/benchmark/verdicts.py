@@ -7,7 +7,7 @@ from typing import Any
 
 from spark_analysis.report import words
 from spark_analysis.report.benchmark.comparison import noise_at
-from spark_analysis.report.benchmark.goals import GOALS, NOT_MEASURED, PROCESSOR_TIME, evaluated, of_the_ideal
+from spark_analysis.report.benchmark.goals import GOALS, NOT_MEASURED, PROCESSOR_TIME, evaluated, of_mode, of_the_ideal
 from spark_analysis.report.benchmark.rounds import Rounds, noise_of, worst
 from spark_analysis.report.promises import EARLY, STOCK, has_set, is_early, topic_settings, waits
 from spark_analysis.statistics import stats
@@ -31,9 +31,7 @@ def goals(data: dict[str, Any], measured: Rounds) -> list[dict[str, Any]]:
     if not _is_early_beside_all(data, of):
         return [] if fault else _stock(data, measured)
     if data["workload"].get("stalls"):
-        stalled = measured.ratio(("candidate", QUIET), ("baseline", QUIET), 999)
-        noise = noise_at(data["noise"], QUIET, 999)
-        return [evaluated(GOALS["P6", 999], stalled, noise, note="" if stalled else _TOO_FEW)]
+        return [_stalled(data, measured, mode) for mode in data["modes"] if _is_early(data, mode)]
     if data.get("end_to_end"):
         ratios = {(r["role"], r["per_thousand"]): r for r in data["end_to_end"]["ratios"]}
         found = {q: (ratios.get(("candidate", q)), noise_at(data["end_to_end"]["noise"], QUIET, q)) for q in (500, 990)}
@@ -48,10 +46,18 @@ def _is_early_beside_all(data: dict[str, Any], of: dict[str, dict[str, Any]]) ->
     """True if the modes are those that P1 to P8 speak of: a candidate with acks=1 would meet most of them."""
     if "candidate" not in of:
         return False
-    new, old = (
-        is_early(of[role]["acks"], topic_settings(data["workload"], of[role])) for role in ("candidate", "baseline")
-    )
-    return new and not old and waits(of["baseline"]["acks"])
+    return _is_early(data, of["candidate"]) and not _is_early(data, of["baseline"]) and waits(of["baseline"]["acks"])
+
+
+def _is_early(data: dict[str, Any], mode: dict[str, Any]) -> bool:
+    return is_early(mode["acks"], topic_settings(data["workload"], mode))
+
+
+def _stalled(data: dict[str, Any], measured: Rounds, mode: dict[str, Any]) -> dict[str, Any]:
+    """P6 of one mode: one level of rackspan.version may hide stalls that another one does not."""
+    found = measured.ratio((mode["role"], QUIET), ("baseline", QUIET), 999)
+    noise = noise_at(data["noise"], QUIET, 999)
+    return evaluated(of_mode(GOALS["P6", 999], mode), found, noise, note="" if found else _TOO_FEW)
 
 
 def _level_2(data: dict[str, Any], measured: Rounds) -> list[dict[str, Any]]:
