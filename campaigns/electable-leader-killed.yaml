@@ -14,7 +14,7 @@ topic:
   leaders: [a]
   replication: 3
   settings: {min.insync.replicas: 2}
-load: {rate: 250, size: 200, settings: {retry.backoff.ms: 20, retry.backoff.max.ms: 20, reconnect.backoff.max.ms: 50}}
+load: {rate: 257, size: 200, settings: {retry.backoff.ms: 20, retry.backoff.max.ms: 20, reconnect.backoff.max.ms: 50}}
 modes:
   - {name: safe, role: candidate, level: 2, acks: min.insync.replicas, label: acks=min.insync.replicas at level 2, topic: {min.insync.racks: 2}}
   - {name: stock, role: baseline, distribution: stock, acks: all, label: acks=all of stock Kafka}

@@ -14,10 +14,10 @@ topic:
   partitions: 3
   replication: 3
   settings: {min.insync.replicas: 2, min.insync.racks: 2}
-load: {rate: 150, size: 200, arrivals: poisson}
+load: {rate: 400, size: 200, arrivals: poisson}
 modes:
   - {name: swaps, role: candidate, level: 2, acks: all, label: acks=all with swaps, background: {acks: min.insync.replicas, rate: 150, swaps: true}}
   - {name: all, role: baseline, level: 2, acks: all, label: acks=all without a set, background: {acks: "1", rate: 150}}
   - {name: all-again, role: control, level: 2, acks: all, label: acks=all without a set once more, background: {acks: "1", rate: 150}}
 stalls: {nodes: [b1, c1], seconds: 0.08, every: 1}
-blocks: {rounds: 10, spare: 1, seconds: 8, settle: 1, warmup: 110}
+blocks: {rounds: 24, spare: 4, seconds: 4, settle: 0.5, warmup: 110}

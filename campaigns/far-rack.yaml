@@ -14,7 +14,7 @@ topic:
   replication: 3
   settings: {min.insync.replicas: 2, min.insync.racks: 2}
 # 8 a second and connection: acks=all takes up to 40 ms, and a broker answers one request of a connection after the other.
-load: {rate: 200, size: 200, connections: 25}
+load: {rate: 203, size: 200, connections: 25}
 modes:
   - {name: minisr, role: candidate, acks: min.insync.replicas, label: acks=min.insync.replicas}
   - {name: all, role: baseline, acks: all, label: acks=all}

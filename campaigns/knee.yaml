@@ -25,4 +25,5 @@ ramp: {rates: [1000, 4000, 16000, 32000, 64000, 96000, 144000], times: 100}
 record: histogram
 blocks: {rounds: 8, spare: 2, seconds: 1.5, settle: 0.3, warmup: 120}
 # A step counts as beyond rather than as invalid: the machine is to be saturated.
-limits: {send_lag_p99_ms: 50, cpu_busy: 1, steal: 0.05}
+# A virtual machine that writes this much loses up to 15 % of its time to the host, in all modes.
+limits: {send_lag_p99_ms: 50, cpu_busy: 1, steal: 0.25}

@@ -8,7 +8,7 @@ cluster:
   jvm: full
   metrics: false
 topic: {leaders: [a], replication: 3}
-load: {rate: 250, size: 200}
+load: {rate: 257, size: 200}
 modes:
   - {name: stock-one, distribution: stock, acks: "1"}
   - {name: stock-two, role: stock, distribution: stock, acks: all, topic: {min.insync.replicas: 2}}

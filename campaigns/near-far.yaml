@@ -17,12 +17,12 @@ parts:
     modes: [minisr, all, all-again, unaffected]
     change:
       cluster: {backend: netns} # as the parts before: one machine's network or the other, not both
-      load: {rate: 1000}
-      blocks: {rounds: 6, seconds: 17, warmup: 25} # 102,000 records carry a p99.9
+      load: {rate: 1013}
+      blocks: {rounds: 6, seconds: 17, warmup: 25} # 103,000 records carry a p99.9
       fault: {seconds: 17, recover: 1}
   - workload: rack-killed
     modes: [minisr, all, all-again]
     change:
       cluster: {backend: netns}
-      blocks: {rounds: 7, seconds: 6, settle: 1, warmup: 20} # 10,500 records carry the p99 of the noise
+      blocks: {rounds: 7, seconds: 6, settle: 1, warmup: 20} # 10,800 records carry the p99 of the noise
       fault: {seconds: 12, recover: 2}

@@ -14,7 +14,7 @@ topic:
   leaders: [a]
   replication: 3
   settings: {min.insync.replicas: 2, min.insync.racks: 2}
-load: {rate: 500, size: 200}
+load: {rate: 503, size: 200}
 modes:
   - {name: minisr, role: candidate, acks: min.insync.replicas, label: acks=min.insync.replicas}
   - {name: all, role: baseline, acks: all, label: acks=all}

@@ -11,7 +11,7 @@ topic:
   leaders: [a]
   replication: 3
   settings: {min.insync.replicas: 2, min.insync.racks: 2}
-load: {rate: 250, size: 200}
+load: {rate: 257, size: 200}
 modes:
   - {name: minisr, role: candidate, acks: min.insync.replicas, label: acks=min.insync.replicas}
   - {name: all, role: baseline, acks: all, label: acks=all}

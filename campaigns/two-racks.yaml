@@ -8,7 +8,7 @@ cluster:
   jvm: full
   metrics: false
 topic: {leaders: [a, b, c], partitions: 5, replication: 5}
-load: {rate: 250, size: 200}
+load: {rate: 257, size: 200}
 modes:
   - {name: baseline, role: baseline, distribution: stock, acks: all, topic: {min.insync.replicas: 3}}
   - {name: again, role: control, distribution: stock, acks: all, topic: {min.insync.replicas: 3}, label: stock acks=all min.insync.replicas=3 once more}
