@@ -1,6 +1,6 @@
 """Longest silence of a writer while a member of the electable set hangs, beside acks=all (design 3.7, goal P7).
 
-    python -m harness.benchmark.member_hang [--trials 12] [--json FILE]
+    python -m harness.benchmark.member_hang [--trials 12] [--linger-ms MS] [--json FILE]
 
 Three racks of one broker at level 2 of rackspan.version; one topic is written with acks=min.insync.replicas and one
 with acks=all, both led by broker 1. In each trial the follower that is in the electable set is paused for some seconds,
@@ -49,6 +49,8 @@ UNDER_WAY_S = 0.5  # a pause lasts longer by this: what was under way when it be
 RATE = 200.0
 # A paused broker stays registered and in sync for longer than any pause.
 LASTING = {"broker.session.timeout.ms": 240000, "replica.lag.time.max.ms": 240000}
+# The controller waits so long for more records before it writes a new set: 25 ms by default.
+LINGER = "controller.quorum.append.linger.ms"
 
 
 @dataclass(frozen=True)
@@ -105,8 +107,8 @@ def longest_ms(done_ns: Iterable[int], begin_ns: int, end_ns: int) -> float:
     return max(b - a for a, b in pairwise(edges)) / 1e6
 
 
-def spec() -> ClusterSpec:
-    """A cluster at level 2 on which a paused broker stays in sync."""
+def spec(linger_ms: int | None = None) -> ClusterSpec:
+    """A cluster at level 2 on which a paused broker stays in sync; `linger_ms` is its controller's, None: Kafka's."""
     return ClusterSpec.model_validate(
         {
             "name": "member-hang",
@@ -116,7 +118,7 @@ def spec() -> ClusterSpec:
             "metrics": False,
             "jvm": "full",
             **at_level(2),
-            "settings": LASTING,
+            "settings": LASTING | ({} if linger_ms is None else {LINGER: linger_ms}),
         }
     )
 
@@ -144,14 +146,14 @@ def one(cluster: KafkaCluster, topic: str) -> Trial:
     return Trial(member, before, read, begin, end)
 
 
-def measure(trials: int) -> tuple[list[Trial], list[Silence], list[Swap]]:
+def measure(trials: int, linger_ms: int | None = None) -> tuple[list[Trial], list[Silence], list[Swap]]:
     """The trials that count on one cluster, the silences of both modes, and the changes of the set.
 
     Fewer trials than requested if twice as many do not suffice. Raises RackspanError.
     """
     with tempfile.TemporaryDirectory(prefix="rackspan-member-hang-") as name, ExitStack() as stack:
         folder = Path(name)
-        cluster = stack.enter_context(KafkaCluster.running(spec()))
+        cluster = stack.enter_context(KafkaCluster.running(spec(linger_ms)))
         bootstrap = cluster.plan.brokers[0].endpoint  # a client that asks a paused broker for metadata waits for it
         topics = Topics(bootstrap)
         clients: dict[str, tuple[LoadClient, Path]] = {}
@@ -212,14 +214,17 @@ def _verdict(acks: str, found: Sequence[float]) -> str:
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Measures and prints; exit codes as those of the command."""
-    end_on_signals()
     parser = argparse.ArgumentParser(prog="python -m harness.benchmark.member_hang", description=__doc__)
     parser.add_argument("--trials", type=int, default=ENOUGH, metavar="COUNT")
+    parser.add_argument("--linger-ms", type=int, metavar="MS", help=f"{LINGER}; default: Kafka's")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write each trial there")
     options = parser.parse_args(arguments)
+    if (options.linger_ms or 0) < 0:
+        parser.error(f"--linger-ms is {options.linger_ms}: give 0 or more")
+    end_on_signals()
 
     def measured() -> tuple[dict[str, Any], str]:
-        trials, silences, swaps = measure(max(1, options.trials))
+        trials, silences, swaps = measure(max(1, options.trials), options.linger_ms)
         rows = {"trials": [asdict(t) for t in trials], "silences": [asdict(s) for s in silences]}
         return rows | {"swaps": [asdict(s) for s in swaps]}, summary(silences, swaps)
 

@@ -19,6 +19,7 @@ _JVM = {"quick": QUICK, "full": ("-XX:+UseSerialGC",)}
 _HEAP, _RAMP_HEAP = "-Xmx256m", "-Xmx640m"  # beyond what a mode can do, producers' buffers are full
 _HERE = ("local", "netns")  # backends whose processes are those of this machine
 _LONG_S = 1e7  # a client that counts needs no room for its records
+_ANSWERED_S = 120  # delivery.timeout.ms
 
 
 @dataclass(frozen=True)
@@ -130,7 +131,7 @@ def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list
 
 def _wait_answered(client: LoadClient) -> None:
     def probe() -> bool | Pending:
-        left = client.totals()["unanswered"]
+        left = client.totals(_ANSWERED_S)["unanswered"]
         return left == 0 or Pending(f"{left} records without an answer")
 
-    wait_for("the client's last answers", probe, 120, every=0.005, at_once=LoadClientError)
+    wait_for("the client's last answers", probe, _ANSWERED_S, every=0.005, at_once=LoadClientError)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from harness.benchmark.member_hang import (
+    LINGER,
     MODES,
     PAUSE_S,
     QUORUM,
@@ -14,7 +15,9 @@ from harness.benchmark.member_hang import (
     changed_at,
     counts,
     longest_ms,
+    main,
     measure,
+    spec,
     summary,
     swap,
 )
@@ -64,3 +67,10 @@ def test_the_paused_member_is_replaced_and_writes_continue_where_acks_all_waits(
     by_mode = {s.acks: s.ms for s in found}
     assert by_mode["all"] >= PAUSE_S * 1000 > by_mode[QUORUM], by_mode
     assert 0 < swaps[0].detection_ms < PAUSE_S * 1000 and swaps[0].swap_ms >= 0, swaps
+
+
+def test_the_linger_of_the_controller_is_set_only_on_request(capsys: pytest.CaptureFixture[str]) -> None:
+    assert LINGER not in spec().settings and int(spec(0).settings[LINGER]) == 0
+    with pytest.raises(SystemExit, match="2"):
+        main(["--linger-ms", "-1"])
+    assert "--linger-ms is -1: give 0 or more" in capsys.readouterr().err
