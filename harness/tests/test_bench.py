@@ -104,6 +104,7 @@ def test_a_background_producer_causes_swaps_that_are_counted_by_mode(home: Path,
     change = {
         "cluster": {"jvm": "quick"},
         "blocks": {"rounds": 1, "seconds": 8, "warmup": 3},
+        "load": {"rate": 150},  # as the background producer
         "stalls": {"seconds": 1, "every": 1.5},
         "limits": SMALL["limits"],
     }
