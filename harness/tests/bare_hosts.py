@@ -87,7 +87,7 @@ def main() -> None:
     hosts.backend.prepare()
     hosts.backend.bring_up(hosts.plan)
     pids = [hosts.start(n.name, "sh", "-c", "sleep 600 & exec sleep 600").pid for n in hosts.plan.nodes]
-    observed = [s.as_dict() for s in hosts.links.check()] if name == "netns" else []
+    observed = [s.as_dict() for s in hosts.links.measure(delayed_only=True)] if name == "netns" else []
     print(json.dumps({"pids": pids, "observed": observed}), flush=True)
     os.kill(os.getpid(), signal.SIGKILL)
 
