@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
 
 import static io.rackspan.cluster.LeaderFixture.now;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -87,6 +88,23 @@ final class AcksAllScopeTest {
             assertTrue(oneFollowerIsEnough(broker, partition, AppendOrigin.CLIENT), "validation takes a value with blanks around it");
             broker.topicConfig(NAME, "isr");
             assertFalse(oneFollowerIsEnough(broker, partition, AppendOrigin.CLIENT), "the topic has a value of its own");
+        }
+    }
+
+    @Test
+    void partitionsOfARequestAreLookedAtOnlyWhileTheScopeIsSetSomewhere() throws Exception {
+        try (LeaderFixture broker = broker(Map.of())) {
+            Partition partition = broker.lead(ALL, Map.of());
+            IntPredicate possible = acks -> QuorumWaiters.arePossible((short) acks, partition.rackGates().rules());
+            assertTrue(possible.test(-2));
+            assertFalse(possible.test(-1));
+            broker.topicConfig(NAME, " min.insync.replicas");
+            assertTrue(possible.test(-1) && oneFollowerIsEnough(broker, partition, AppendOrigin.CLIENT));
+            assertFalse(possible.test(1));
+            broker.topicConfig(NAME, "isr");
+            assertFalse(possible.test(-1));
+            broker.publish(LeaderFixture.config(ConfigResource.Type.BROKER, "", NAME, "min.insync.replicas"));
+            assertTrue(possible.test(-1));
         }
     }
 

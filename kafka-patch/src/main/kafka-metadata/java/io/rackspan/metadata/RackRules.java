@@ -31,6 +31,7 @@ public final class RackRules {
     private final Map<String, Integer> byTopic;
     private final Map<String, Degrade> degrades;
     private final boolean quorumScope;
+    private final boolean anyQuorumScope;
     private final Object identity = new Object();
 
     private RackRules(short level, ConfigurationsImage configs, int clusterDefault, Map<String, Integer> byTopic, Map<String, Degrade> degrades) {
@@ -40,6 +41,8 @@ public final class RackRules {
         this.byTopic = byTopic;
         this.degrades = degrades;
         this.quorumScope = LevelSettings.needsLevel(LevelSettings.SCOPE, clusterDefault(LevelSettings.SCOPE, null));
+        this.anyQuorumScope = configs != null &&
+            configs.resourceData().values().stream().anyMatch(config -> LevelSettings.needsLevel(LevelSettings.SCOPE, config.data().get(LevelSettings.SCOPE)));
     }
 
     /** These rules if the level and the configurations are still the same, else new ones. */
@@ -84,6 +87,11 @@ public final class RackRules {
     /** True if acks=all of clients waits for min.insync.replicas only, where a topic does not say. */
     public boolean isQuorumScopeByDefault() {
         return quorumScope;
+    }
+
+    /** True if the cluster default or any topic has acks.all.scope=min.insync.replicas; never at level 0. */
+    public boolean hasQuorumScope() {
+        return anyQuorumScope;
     }
 
     /** The min.insync.racks of a topic that is in force; 1 at level 0. */

@@ -6,6 +6,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.storage.internals.log.AppendOrigin;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
+import io.rackspan.metadata.RackRules;
+
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -18,7 +20,15 @@ import java.util.function.Predicate;
  */
 public final class QuorumWaiters {
 
+    /** Those of all requests that cannot have any. */
+    public static final QuorumWaiters NONE = new QuorumWaiters();
+
     private Map<TopicPartition, AckQuorum.Waiter> waiters = Map.of();
+
+    /** False if no request with these acks waits for the quorum. Ask before {@link #begin}, which allocates, as its arguments do. */
+    public static boolean arePossible(short acks, RackRules rules) {
+        return acks == ProduceAcks.MIN_INSYNC_REPLICAS || acks < 0 && rules != null && rules.hasQuorumScope();
+    }
 
     /**
      * Begins to wait wherever a request waits for the quorum: with acks=min.insync.replicas on all partitions, with acks=all where the
@@ -45,7 +55,7 @@ public final class QuorumWaiters {
     }
 
     /** Begins to wait on a partition. Idempotent: one request may name a partition twice, by two topic ids. */
-    public void add(TopicPartition partition, AckQuorum quorum) {
+    void add(TopicPartition partition, AckQuorum quorum) {
         if (waiters.isEmpty())
             waiters = new HashMap<>();
         waiters.computeIfAbsent(partition, p -> quorum.await());
