@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from spark_analysis.errors import DEFECT, ENVIRONMENT, OK, AnalysisError
+from spark_analysis.input import programs
 from spark_analysis.locations import Location, location
 from spark_analysis.progress import timed
 from spark_analysis.report import gate_file
@@ -46,6 +47,7 @@ def main(argv: list[str] | None = None) -> int:
         "--min-racks", type=int, default=None, help="required racks; default: min.insync.racks of each topic"
     )
     check.add_argument("--master", default=None, help="Spark master; default: the one of spark-submit, else local[*]")
+    verbs.add_parser("checker-version", help="print a digest of the programs that the verdicts of check depend on")
     check_gates = verbs.add_parser("gates", help="check a file of gates; exit code 2 if it is not valid")
     check_gates.add_argument("file", type=Path, metavar="FILE", help="YAML file of gates")
     lost_records = verbs.add_parser(
@@ -96,6 +98,9 @@ def _run(options: argparse.Namespace) -> int:
 
         runs = options.runs or (line.strip() for line in sys.stdin if line.strip())
         return write_check(runs, options.out, min_racks=options.min_racks, master=options.master)
+    if options.verb == "checker-version":
+        print(programs.checker_digest())
+        return OK
     if options.verb == "lost":
         from spark_analysis.lost_records import lost
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -16,6 +16,9 @@ from harness.common.errors import Exit, usage_error
 from harness.common.paths import project_root
 from harness.spec.cluster_spec import parse
 from harness.spec.rackspan_level import at_level
+
+if TYPE_CHECKING:
+    from harness.soak.results import Soak
 
 HEAP = {"broker": "256m", "controller": "128m"}
 
@@ -73,6 +76,14 @@ def soak(
             show_default="the distribution's",
         ),
     ] = None,
+    join: Annotated[
+        list[Path] | None,
+        typer.Option(
+            metavar="FOLDER",
+            help="Run no cycle: join the parts of a soak that ran on several clusters; once for each part.",
+            show_default=False,
+        ),
+    ] = None,
     to: Annotated[
         Path | None,
         typer.Option(
@@ -81,9 +92,16 @@ def soak(
     ] = None,
 ) -> None:
     """Run cycles of load and faults, read every replica after each cycle, and check for lost acknowledged records."""
-    from harness.soak.run import run_soak  # here: every command would wait for this import
+    from harness.soak.parts import joined  # here: every command would wait for these imports
+    from harness.soak.run import run_soak
     from harness.soak.schedule import kinds_of
 
+    place = to or project_root() / "build" / "soak"
+    if join:
+        complete = joined(join)
+        complete.write(place)
+        _conclude(complete, "check.html of each part")
+        return
     seed = random.SystemRandom().randrange(1 << 31) if seed is None else seed
     data = {"name": "soak", "distribution": distribution, "racks": racks, "controllers": controllers}
     if level not in (None, 1, 2):
@@ -91,7 +109,6 @@ def soak(
     data |= at_level(level) if level else {}
     spec = parse({**data, "backend": backend, "heap": HEAP, "metrics": False})
     kinds = kinds_of(faults, BACKENDS[spec.backend].capabilities)
-    place = to or project_root() / "build" / "soak"
     progress = ConsoleProgress()
     install([JAVA, *([NETWORKS] if backend == "netns" else [])], progress)
     err.print(f"seed {seed}", markup=False)
@@ -108,9 +125,13 @@ def soak(
         faults_per_cycle=faults_per_cycle,
         progress=progress,
     )
+    _conclude(done, str(place / "check.html"))
+
+
+def _conclude(done: Soak, details: str) -> None:
     out.print(done.text(), markup=False, soft_wrap=True)
     if code := done.exit_code:
         unknown = "not known: a log was not read, or no record was acknowledged"
         observed = "some cycles failed" if code == Exit.FAILED else unknown
-        err.print(f"{observed}: see {place / 'check.html'}", markup=False)
+        err.print(f"{observed}: see {details}", markup=False)
         raise typer.Exit(code)

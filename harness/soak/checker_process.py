@@ -12,6 +12,19 @@ from typing import Any, Self
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 
+_ANALYSIS = (sys.executable, "-m", "spark_analysis")
+
+
+def checker_version() -> str:
+    """A digest of the programs that a verdict depends on. Raises RackspanError."""
+    done = subprocess.run(
+        [*_ANALYSIS, "checker-version"], cwd=project_root(), capture_output=True, text=True, check=False
+    )
+    if done.returncode:
+        observed = done.stderr.strip()[-1000:]
+        raise RackspanError("the checker does not start", observed=observed, do="remove .venv and try again")
+    return done.stdout.strip()
+
 
 class CheckerProcess:
     """Evaluates run folders one at a time; leaves check.json and check.html in `out`. Ends with its `with` block."""
@@ -24,7 +37,7 @@ class CheckerProcess:
         self._out.mkdir(parents=True, exist_ok=True)
         with self._reported.open("w", encoding="utf-8") as reported:
             self._process = subprocess.Popen(
-                [sys.executable, "-m", "spark_analysis", "check", "--out", str(self._out)],
+                [*_ANALYSIS, "check", "--out", str(self._out)],
                 cwd=project_root(),
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,

@@ -1,4 +1,4 @@
-"""Results of a soak so far: cycles and their verdicts, as tables, and as a file from which it is carried on."""
+"""Results of a soak so far: cycles and their verdicts, as tables and as JSON."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Any
 
 from harness.common import markdown
 from harness.common.atomic_files import write_aside
-from harness.common.errors import Exit, usage_error
+from harness.common.errors import Exit
 from harness.soak.schedule import ScheduledFault
 
 _TOTALS = ("sent", "acknowledged", "refused", "unknown")
@@ -50,7 +50,7 @@ class Cycle:
 
 @dataclass
 class Soak:
-    """All cycles so far, and the options that they follow from."""
+    """All cycles so far, and what they follow from: options, the build of the distribution, the checker."""
 
     origin: dict[str, Any]
     cycles: list[Cycle] = field(default_factory=list)
@@ -85,7 +85,7 @@ class Soak:
     def plain(self) -> dict[str, Any]:
         """Plain data for JSON."""
         return {
-            **self.origin,
+            "origin": self.origin,
             "cycles": [c.plain() for c in self.cycles],
             "exposure": self.exposure,
             "untried": self.untried,
@@ -99,10 +99,14 @@ class Soak:
         write_aside(out / "soak.md", f"{self.text()}\n")
 
     def text(self) -> str:
-        """The tables, the promises that nothing tried, and what elections lost of acks=min.insync.replicas."""
+        """Options, tables, the promises that nothing tried, and what elections lost of acks=min.insync.replicas."""
         never = f"never tried, so not known: {', '.join(self.untried)}" if self.untried else ""
         lost = lost_to_elections([c.verdict for c in self.cycles])
-        return "\n\n".join(filter(None, (self.by_kind(), self.table(), self.tried(), never, lost)))
+        return "\n\n".join(filter(None, (self.options(), self.by_kind(), self.table(), self.tried(), never, lost)))
+
+    def options(self) -> str:
+        """The origin in one line, without the kinds of fault: the table has those."""
+        return "; ".join(f"{key.replace('_', ' ')} {value}" for key, value in self.origin.items() if key != "kinds")
 
     def tried(self) -> str:
         """Number of times that each promise was tried, as a table in Markdown; empty where no cycle says it."""
@@ -140,30 +144,6 @@ def lost_to_elections(verdicts: Sequence[dict[str, Any]]) -> str:
         return ""
     records = f"{lost} of {acknowledged} records acknowledged with acks=min.insync.replicas"
     return f"{records} were lost to elections, which level 1 allows"
-
-
-def carried_on(out: Path, origin: dict[str, Any], first: int) -> Soak:
-    """The soak whose next cycle is `first`: a new one, or the one in `out` where it has the cycles before.
-
-    Raises RackspanError (exit code 2) where `out` holds another soak, which would be written over.
-    """
-    path = out / "soak.json"
-    if first == 1 or not path.exists():
-        return Soak(origin)
-    reported = {"faults_per_cycle": 1} | json.loads(path.read_text(encoding="utf-8"))
-    before = Soak({key: reported.get(key) for key in origin}, [Cycle.of(c) for c in reported["cycles"]])
-    other = [
-        f"{key} {reported.get(key)!r}, not {value!r}" for key, value in origin.items() if reported.get(key) != value
-    ]
-    numbers = [c.number for c in before.cycles if c.number < first]
-    if not other and numbers and numbers[-1] == first - 1:
-        return Soak(origin, before.cycles[: len(numbers)])
-    last = before.cycles[-1].number if before.cycles else 0
-    raise usage_error(
-        f"cycle {first} does not carry on the soak in {out}",
-        observed="; ".join(other) or f"its last cycle is {last}",
-        do=f"continue with --first {last + 1} and the same options, or choose another folder with --out",
-    )
 
 
 def words(fault: ScheduledFault) -> str:

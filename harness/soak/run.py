@@ -13,13 +13,16 @@ from harness.admin.topics import Topics
 from harness.benchmark.load_clients import resident_of
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.progress import Progress
+from harness.distribution.locate import find
 from harness.load.resident import ResidentClient
-from harness.soak.checker_process import CheckerProcess
+from harness.soak.checker_process import CheckerProcess, checker_version
 from harness.soak.cycle import run_cycle
 from harness.soak.inject import FaultPlace, act
-from harness.soak.results import Cycle, Soak, carried_on, lost_to_elections, words
+from harness.soak.parts import carried_on
+from harness.soak.results import Cycle, Soak, lost_to_elections, words
 from harness.soak.schedule import EVERYWHERE, Kind, ScheduledFault, schedule, without_degrades
 from harness.spec.cluster_spec import ClusterSpec
+from harness.spec.rackspan_level import formatted_level
 from harness.spec.replica_assignment import assignment
 
 DEGRADES = "degrade.patch"  # of a distribution that knows min.insync.racks.degrade
@@ -45,9 +48,8 @@ def run_soak(
     or carries on the soak that `out` holds. While a cycle is evaluated the next one runs already. Raises RackspanError.
     """
     progress = progress or Progress()
-    names = [f"{what}:{whom}" for what, whom in kinds]
-    origin = {"seed": seed, "distribution": spec.distribution, "backend": spec.backend, "kinds": names}
-    soak = carried_on(out, origin | {"min_racks": min_racks, "rate": rate, "faults_per_cycle": faults_per_cycle}, first)
+    options = {"seed": seed, "min_racks": min_racks, "rate": rate, "faults_per_cycle": faults_per_cycle}
+    soak = carried_on(out, options | {"kinds": [f"{what}:{whom}" for what, whom in kinds]} | _tested(spec), first)
     with (
         KafkaCluster.running(spec, progress=progress) as cluster,
         resident_of(cluster) as resident,
@@ -87,9 +89,23 @@ def run_soak(
     return soak
 
 
+def _tested(spec: ClusterSpec) -> dict[str, Any]:
+    """The cluster that a soak tests, and the checker that evaluates it."""
+    distribution = find(spec.distribution)
+    return {
+        "distribution": distribution.version,
+        "build": distribution.digest,
+        "level": formatted_level(spec.features, distribution.patches),
+        "backend": spec.backend,
+        "racks": ",".join(f"{rack}:{brokers}" for rack, brokers in spec.racks.items()),
+        "controllers": spec.controllers,
+        "checker": checker_version(),
+    }
+
+
 @dataclass
 class _Waiting:
-    """A cycle that was played and is before the evaluate."""
+    """A cycle that was played and waits for its verdict."""
 
     number: int
     run: Path

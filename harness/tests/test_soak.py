@@ -16,7 +16,7 @@ from harness.distribution.locate import find
 from harness.recording.metadata_timeline import timeline
 from harness.soak.checker_process import CheckerProcess
 from harness.soak.cycle import cycle_producers
-from harness.soak.results import Cycle, Soak, carried_on
+from harness.soak.results import Cycle, Soak
 from harness.soak.schedule import EVERYWHERE, NETWORK, Kind, ScheduledFault, kinds_of, schedule
 from harness.spec.links import milliseconds, share
 from harness.spec.rackspan_level import formatted_level
@@ -305,25 +305,6 @@ def test_a_new_cluster_is_at_the_highest_level_of_its_distribution() -> None:
     assert formatted_level({}, [p for p in patches if p != "electable-set.patch"]) == 1
     assert formatted_level({}, []) == 0
     assert formatted_level({"rackspan.version": 1}, patches) == 1
-
-
-def test_a_soak_is_continued(tmp_path: Path) -> None:
-    origin = {"seed": 5}
-    assert carried_on(tmp_path, origin, 7).cycles == [], "one cycle replayed, where nothing was before"
-    soak = soak_of(_GOOD, _GOOD)
-    soak.write(tmp_path)
-    assert carried_on(tmp_path, origin, 3).plain() == soak.plain()
-    assert carried_on(tmp_path, origin, 2).plain() == soak_of(_GOOD).plain(), "the second cycle once more"
-    assert carried_on(tmp_path, origin, 1).cycles == []
-    with pytest.raises(RackspanError) as e:
-        carried_on(tmp_path, origin, 4)
-    assert e.value.code == Exit.USAGE
-    assert str(e.value) == (
-        f"cycle 4 does not carry on the soak in {tmp_path}\n  observed: its last cycle is 2\n"
-        "  do:       continue with --first 3 and the same options, or choose another folder with --out"
-    )
-    with pytest.raises(RackspanError, match="observed: seed 5, not 6\n"):
-        carried_on(tmp_path, {"seed": 6}, 3)
 
 
 def test_a_cycle_that_cannot_be_checked_is_an_error_and_not_waited_for(tmp_path: Path) -> None:

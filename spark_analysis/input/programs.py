@@ -7,8 +7,6 @@ import tomllib
 from functools import cache
 from pathlib import Path
 
-# Folders whose programs do not change a number of a report.
-_OUTSIDE = ("tests", "checker", "benchmarks")
 _HOME = Path(__file__).parents[1]
 
 
@@ -21,9 +19,18 @@ def version() -> str:
 @cache
 def digest() -> str:
     """A digest of the programs that derive the numbers of a report."""
+    return _digest(without=("tests", "checker", "benchmarks"))
+
+
+def checker_digest() -> str:
+    """A digest of the programs that derive a verdict of the checker, 12 hexadecimal digits."""
+    return _digest(without=("tests", "report", "benchmarks"))[:12]
+
+
+def _digest(without: tuple[str, ...]) -> str:
     found = hashlib.sha256()
     for file in sorted(_HOME.rglob("*.py")):
         where = file.relative_to(_HOME)
-        if where.parts[0] not in _OUTSIDE:
+        if where.parts[0] not in without:
             found.update(f"{where} {hashlib.sha256(file.read_bytes()).hexdigest()}\n".encode())
     return found.hexdigest()
