@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-import psutil
+from harness.benchmark.cpu_usage import CpuTicks
+from harness.common.wait import pause
 
 
 def wait_until_calm(below: float, samples: int, *, seconds: float = 5.0) -> float:
@@ -12,7 +13,9 @@ def wait_until_calm(below: float, samples: int, *, seconds: float = 5.0) -> floa
     """
     busy = 1.0
     for _ in range(samples):
-        busy = psutil.cpu_percent(interval=seconds) / 100
+        before = CpuTicks.now()
+        pause(seconds)
+        busy = before.until(CpuTicks.now())["cpu_busy"]
         if busy < below:
             break
     return busy

@@ -17,24 +17,30 @@ _LIBC = ctypes.CDLL(None)
 
 @dataclass(frozen=True)
 class CpuTicks:
-    """Clock ticks of all processors since the machine started; `own`: those of single processes by pid, where known."""
+    """Clock ticks of all processors since a fixed moment; `own`: those of single processes by pid, where known.
 
-    busy: int
+    Busy is all time that was not idle. A tickless kernel measures idle time, but samples user and system time at its
+    ticks, with which evenly spaced records can stay in step.
+    """
+
+    busy: float
     stolen: int
-    all: int
+    all: float
     own: Mapping[int, float] | None = None
 
     @classmethod
     def now(cls, pids: Iterable[int] | None = None) -> CpuTicks:
         """Reads the kernel's counters; `pids` are processes of this machine."""
         own = None if pids is None else {pid: ticks for pid in pids if (ticks := _of_process(pid)) is not None}
-        return cls.parse(Path("/proc/stat").read_text(encoding="ascii"), own)
+        return cls.parse(Path("/proc/stat").read_text(encoding="ascii"), time.monotonic(), own)
 
     @classmethod
-    def parse(cls, stat: str, own: Mapping[int, float] | None = None) -> CpuTicks:
-        """Takes them from the text of /proc/stat."""
-        values = [int(v) for v in stat.splitlines()[0].split()[1:9]]
-        return cls(sum(values) - values[_IDLE] - values[_WAITING], values[_STOLEN], sum(values), own)
+    def parse(cls, stat: str, seconds: float, own: Mapping[int, float] | None = None) -> CpuTicks:
+        """Takes them from the text of /proc/stat, read at `seconds` of the monotonic clock."""
+        total, *processors = (line for line in stat.splitlines() if line.startswith("cpu"))
+        values = [int(v) for v in total.split()[1:9]]
+        elapsed = seconds * _PER_SECOND * len(processors)
+        return cls(elapsed - values[_IDLE] - values[_WAITING], values[_STOLEN], elapsed, own)
 
     def until(self, later: CpuTicks) -> dict[str, float]:
         """Shares of the time between two readings, 0 to 1: in use, taken away by the machine's host, and in use by the
@@ -44,13 +50,13 @@ class CpuTicks:
         """
         span = max(1, later.all - self.all)
         shares = {
-            "cpu_busy": round((later.busy - self.busy) / span, 3),
+            "cpu_busy": round(max(0, later.busy - self.busy) / span, 3),  # idle time is rounded to ticks
             "steal": round((later.stolen - self.stolen) / span, 3),
         }
         if self.own is None or later.own is None:
             return shares
         own = sum(max(0, ticks - self.own.get(pid, 0)) for pid, ticks in later.own.items())
-        return {**shares, "cpu_own": min(1.0, round(own / span, 3))}  # `span` is rounded to ticks
+        return {**shares, "cpu_own": min(1.0, round(own / span, 3))}  # read one after the other
 
     def seconds_of(self, pids: Iterable[int], later: CpuTicks) -> float | None:
         """Processor time of these processes between two readings, s; None where one of them was not read both times."""

@@ -5,6 +5,8 @@ from __future__ import annotations
 import os
 import time
 
+import pytest
+
 from harness.benchmark import outage
 from harness.benchmark.cpu_usage import CpuTicks
 from harness.spec.cluster_spec import ClusterSpec
@@ -23,12 +25,19 @@ def test_replicas_of_an_outage_stay_in_their_racks_and_every_broker_leads() -> N
         assert racks[replicas[0]] != racks[replicas[1]], "the first two replicas must span both racks"
 
 
+@pytest.mark.parametrize("sampled", [0, 200])
+def test_cpu_usage_does_not_depend_on_what_the_ticks_of_the_kernel_meet(sampled: int) -> None:
+    first = CpuTicks.parse("cpu  0 0 0 0 0 0 0 0\ncpu0 0\ncpu1 0\nintr 0\n", 0)
+    then = CpuTicks.parse(f"cpu  {sampled} 0 0 100 0 0 0 0\ncpu0 0\ncpu1 0\nintr 0\n", 1)
+    assert first.until(then)["cpu_busy"] == 0.5
+
+
 def test_cpu_usage_is_of_the_time_between_two_samples() -> None:
-    first = CpuTicks.parse("cpu  100 0 100 700 100 0 0 0 0 0\ncpu0 1\n")
-    then = CpuTicks.parse("cpu  130 0 130 710 110 0 0 20 0 0\ncpu0 1\n")
+    first = CpuTicks.parse("cpu  100 0 100 700 100 0 0 0 0 0\ncpu0 1\n", 10)
+    then = CpuTicks.parse("cpu  130 0 130 710 110 0 0 20 0 0\ncpu0 1\n", 11)
     assert first.until(then) == {"cpu_busy": 0.8, "steal": 0.2}
     now = CpuTicks.now()
-    assert 0 < now.busy < now.all <= CpuTicks.now().all
+    assert now.busy < now.all <= CpuTicks.now().all
     mine = CpuTicks.now([os.getpid(), 2**22 + 1])
     until = time.process_time() + 1  # a tick is a hundredth of a second: of a few, one is a large share
     while time.process_time() < until:
