@@ -83,11 +83,11 @@ def hosts_of(backend: str, folder: Path, links: dict[str, Any] | None = None) ->
 def main() -> None:
     """Brings hosts up, starts processes, prints them, and kills itself."""
     name, folder = sys.argv[1], Path(sys.argv[2])
-    hosts = Hosts(name, folder, {"default": "8ms"} if name == "netns" else None)
+    hosts = Hosts(name, folder, {"default": "100ms"} if name == "netns" else None)
     hosts.backend.prepare()
     hosts.backend.bring_up(hosts.plan)
     pids = [hosts.start(n.name, "sh", "-c", "sleep 600 & exec sleep 600").pid for n in hosts.plan.nodes]
-    observed = [s.as_dict() for s in hosts.links.measure(delayed_only=True)] if name == "netns" else []
+    observed = [s.as_dict() for s in hosts.links.check(samples=9)] if name == "netns" else []
     print(json.dumps({"pids": pids, "observed": observed}), flush=True)
     os.kill(os.getpid(), signal.SIGKILL)
 

@@ -150,9 +150,9 @@ def test_an_ordinary_user_gets_the_same(hosts: Hosts, open_folder: Path) -> None
     os.chown(shared, NOBODY, NOBODY)
     elsewhere = project_for_nobody(open_folder)
     printed = killed("netns", shared / "crashed", [*elsewhere, *readable_python(elsewhere, open_folder / "project")])
-    assert [(s["racks"], s["requested_ms"]) for s in printed["observed"]] == [("a-b", 8), ("a-c", 8), ("b-c", 8)]
-    # A busy machine makes them longer; the tests above check their accuracy.
-    assert all(s["p50_ms"] >= 0.9 * 8 for s in printed["observed"]), printed
+    # So long that a tenth of it is more than a busy machine adds.
+    expected = dict.fromkeys(("a-b", "a-c", "b-c"), pytest.approx(100, rel=0.1))
+    assert {s["racks"]: s["p50_ms"] for s in printed["observed"]} == expected
     wait_for("all to be gone", lambda: left(shared / "crashed") == [] or Pending(str(left(shared / "crashed"))), STUCK)
 
 
