@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from operator import itemgetter
 from typing import Any
 
 from spark_analysis.report import words
@@ -85,29 +86,46 @@ def _kept_by(part: dict[str, Any]) -> list[tuple[str, int, int]]:
     ]
 
 
-def modes(parts: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
+def modes(parts: Sequence[dict[str, Any]], trials: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
     """One row for each mode of each benchmark, or for each part where it has a fault: what a record survives after its
-    acknowledgement, the acknowledged share, median and 99th percentile.
+    acknowledgement, the acknowledged share, median and 99th percentile. ``trials`` share their rows, which have the
+    lowest and the highest value.
     """
-    return [row for part in parts if part["bench"] for row in _modes(part["name"], part["bench"])]
+    together = {run: (group["runs"][0], _name(group)) for group in trials for run in group["runs"]}
+    groups: dict[tuple[str, str], list[dict[str, Any]]] = {}
+    for part in (part for part in parts if part["bench"]):
+        groups.setdefault(together.get(part["run_id"], (part["run_id"], part["name"])), []).append(part["bench"])
+    return [row for (_, name), runs in groups.items() for mode in runs[0]["modes"] for row in _mode(name, mode, runs)]
 
 
-def _modes(name: str, data: dict[str, Any]) -> list[dict[str, Any]]:
-    rows = []
-    for mode in data["modes"]:
-        settings = topic_settings(data["workload"], mode)
-        for succeeded in (row for row in data["success"] if row["role"] == mode["role"]):
-            key = (mode["role"], succeeded["part"])
-            mine = {r["per_thousand"]: r for r in data["pooled"] if (r["role"], r["part"]) == key}
-            rows.append(
-                {"run": name, "mode": mode["label"], "part": succeeded["part"]}
-                | {
-                    "survives": survives(mode["acks"], settings, mode.get("level")),
-                    "acknowledged": succeeded["percent"],
-                }
-                | {"latencies": [words.latency(mine[q]) if q in mine else "-" for q in _QUANTILES]}
-            )
-    return rows
+def _name(trials: dict[str, Any]) -> str:
+    return f"{trials['name']}, {len(trials['runs'])} trials"
+
+
+def _mode(name: str, mode: dict[str, Any], runs: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    def rows(table: str, **having: object) -> list[dict[str, Any]]:
+        wanted = {"role": mode["role"], **having}.items()
+        return [row for data in runs for row in data[table] if wanted <= row.items()]
+
+    return [
+        {
+            "run": name,
+            "mode": mode["label"],
+            "part": part,
+            "survives": survives(mode["acks"], topic_settings(runs[0]["workload"], mode), mode.get("level")),
+            "acknowledged": _range(rows("success", part=part), "rate", itemgetter("percent")),
+            "latencies": [
+                _range(rows("pooled", part=part, per_thousand=q), "value_us", words.latency) for q in _QUANTILES
+            ],
+        }
+        for part in dict.fromkeys(row["part"] for row in rows("success"))
+    ]
+
+
+def _range(rows: list[dict[str, Any]], column: str, text: Callable[[dict[str, Any]], str]) -> str:
+    """The texts of the rows with the lowest and the highest value; one without a value counts only if none has one."""
+    known = sorted((row for row in rows if row[column] is not None), key=itemgetter(column)) or rows
+    return " to ".join(dict.fromkeys(map(text, known[:1] + known[-1:]))) or "-"
 
 
 def ratios(parts: Sequence[dict[str, Any]], trials: Sequence[dict[str, Any]] = ()) -> list[dict[str, Any]]:
@@ -120,7 +138,7 @@ def ratios(parts: Sequence[dict[str, Any]], trials: Sequence[dict[str, Any]] = (
         runs = together["runs"]
         goals = _goals(together["goals"], single[runs[0]]["bench"]["modes"])
         if any(row["low"] is not None for row in goals):
-            rows += [{"run": f"{together['name']}, {len(runs)} trials", **row} for row in goals]
+            rows += [{"run": _name(together), **row} for row in goals]
             single = {run: part for run, part in single.items() if run not in runs}
     return rows + [row for part in single.values() for row in _ratios(part["name"], part["bench"])]
 

@@ -8,6 +8,7 @@ import pytest
 
 from spark_analysis.report.benchmark.headline import headline
 from spark_analysis.report.benchmark.knee import knee
+from spark_analysis.report.benchmark.rounds import Rounds
 from spark_analysis.statistics.verdict_words import IMPROVED, NO_CONTROL, NOT_ENOUGH, REGRESSED, WITHIN_NOISE
 
 MODES = [
@@ -25,7 +26,7 @@ def found(of_roles: dict[str, float], off_plan: str = "", rounds: int = 6) -> di
         for pair in range(rounds)
         for role, per_s in of_roles.items()
     ]
-    return knee(MODES, steps, {}, off_plan)
+    return knee(MODES, steps, Rounds({}, {}, off_plan=off_plan))
 
 
 def said(data: dict[str, Any]) -> str:

@@ -121,3 +121,16 @@ def test_the_latency_of_stock_once_more_is_a_control_over_trials(tmp_path: Path)
     part = json.loads(json.dumps(plain_counts.part(_run(tmp_path / "run", per_block=250))))
     median = trials.over_trials([part] * 6)[0]["goals"][0]
     assert median["what"].startswith("p50") and median["noise"] is not None
+
+
+@pytest.mark.parametrize(("first", "warned"), [(1.1, False), (2.0, True)])
+def test_brokers_that_become_faster_during_a_run_are_warned_of(tmp_path: Path, first: float, warned: bool) -> None:
+    file = _run(tmp_path / "run") / "events.jsonl"
+    events = [json.loads(line) for line in file.read_text().splitlines()]
+    for data in (event["data"] for event in events):
+        if "brokers_cpu_s" in data and data["role"] == "baseline":
+            data["brokers_cpu_s"] = first if data["pair"] < 2 else 1.0
+    file.write_text("".join(json.dumps(event) + "\n" for event in events))
+    page = render.page(document.build([plain_counts.part(file.parent)], []))
+    assert ("they may not have been warm. Raise blocks.warmup_in_turns." in page) == warned
+    assert ("a record of acks=all took the brokers 2.00 times as much processor time" in page) == warned

@@ -13,6 +13,7 @@ from spark_analysis.report import document, render
 from spark_analysis.report.benchmark.blocks import selected, selected_ramps
 from spark_analysis.report.benchmark.knee import knee
 from spark_analysis.report.benchmark.plan import against_plan, sentences
+from spark_analysis.report.benchmark.rounds import Rounds
 from spark_analysis.report.markdown import summary
 from spark_analysis.statistics.selection import Selected, not_selected
 from spark_analysis.tests import plain_counts
@@ -159,7 +160,8 @@ def test_throughput_is_not_compared_where_one_mode_lost_more_steps() -> None:
         for b in found
         if not b["invalid"]
     ]
-    data = knee(modes, steps, selected_ramps([b | {"block": n} for n, b in enumerate(found)], modes), "")
+    ramps = selected_ramps([b | {"block": n} for n, b in enumerate(found)], modes)
+    data = knee(modes, steps, Rounds({}, {}, selected=ramps))
     assert data["over_stock"]["not_shown"] == "not shown: 0 of 9 blocks invalid with baseline, 3 of 9 with stock"
 
 

@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from pathlib import Path
 from typing import Any
 
 import pytest
 
+from spark_analysis.report import document
 from spark_analysis.report.benchmark import trials
 from spark_analysis.report.benchmark.goals import GOALS
 from spark_analysis.statistics.verdict_words import FLOOR_MET, GOAL_MET, NO_CONTROL, NOT_ENOUGH, NOT_HERE
+from spark_analysis.tests import plain_counts
+from spark_analysis.tests.generated_bench import bench_run
 
 MODES = [{"role": "baseline", "label": "acks=all"}, {"role": "candidate", "label": "acks=-2"}]
 
@@ -146,3 +150,16 @@ def test_only_runs_of_the_same_benchmark_are_trials() -> None:
     ]
     outage = {**trial(4, 1.0), "bench": None}
     assert trials.over_trials([trial(0, 1.0), *other, outage]) == []
+
+
+def test_trials_share_their_rows_in_the_table_of_modes_and_the_worst_one_shows(tmp_path: Path) -> None:
+    parts = [plain_counts.part(bench_run(tmp_path / name, per_block=50)) | {"run_id": name} for name in "abc"]
+    for part, value_us in zip(parts, (2000, 90_000, 1000), strict=True):
+        for row in part["bench"]["pooled"]:
+            row["value_us"] = value_us if row["per_thousand"] == 500 else None
+    parts[1]["bench"]["success"][0].update(rate=0.5, percent="50.00 %")
+    rows = document.build(parts, [])["modes"]
+    assert [row["mode"] for row in rows] == [mode["label"] for mode in parts[0]["bench"]["modes"]]
+    assert rows[0]["run"].endswith(", 3 trials")
+    assert rows[0]["latencies"] == ["1.00 ms to 90.0 ms", "not enough samples"]
+    assert [row["acknowledged"] for row in rows[:2]] == ["50.00 % to 100.00 %", "100.00 %"]

@@ -11,8 +11,7 @@ import pyarrow.compute as pc
 
 from spark_analysis.report.benchmark.rounds import Variant
 from spark_analysis.report.words import during
-from spark_analysis.statistics.selection import Selected, not_selected
-from spark_analysis.statistics.verdict_words import NOT_SHOWN
+from spark_analysis.statistics.selection import Selected
 
 QUIET, FAULT, RAMP = "quiet", "fault", "ramp"
 # A send lag that grows by this share of its limit within a block will exceed it: the load client is saturated.
@@ -105,12 +104,6 @@ def selected_ramps(found: Sequence[Mapping[str, Any]], modes: Sequence[Mapping[s
         for block, step in {b["block"]: b for b in found}.items()
     ]
     return selected(ramps, modes)
-
-
-def ramps_not_shown(ramps: Mapping[Variant, Selected], off_plan: str, *roles: str) -> str:
-    """The verdict where the ramps of modes cannot be compared; empty if they can."""
-    reason = not_selected(*(ramps[role, RAMP] for role in roles if (role, RAMP) in ramps))
-    return off_plan or (f"{NOT_SHOWN}{reason}" if reason else "")
 
 
 def counted(selection: Mapping[Variant, Selected]) -> list[dict[str, Any]]:

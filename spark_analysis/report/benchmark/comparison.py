@@ -65,19 +65,17 @@ def compared(
                 if mode["role"] != "baseline" and found is not None:
                     primary = (mode["role"], part, q) in primaries
                     place = {"mode": mode["label"], "role": mode["role"], "part": part, "per_thousand": q}
-                    out.append({**place, **found, "primary": primary, "noise": noise_at(noise, part, q)})
+                    verdict = noise_and_verdict(mode["role"], found, noise_at(noise, part, q))
+                    out.append({**place, **found, "primary": primary, **verdict, "p_holm": None})
     _adjust(out)
     return out
 
 
 def _adjust(rows: list[dict[str, Any]]) -> None:
-    """Verdicts, with p of secondary endpoints adjusted; the control is the noise, not an endpoint."""
+    """Adjusts p and verdict of secondary endpoints; the control is the noise, not an endpoint."""
     shown = [r for r in rows if not r["not_shown"]]
     family = [r for r in shown if not r["primary"] and r["role"] != "control" and r["p"] is not None]
     adjusted = stats.holm([r["p"] for r in family])
-    for row in rows:
-        row["p_holm"] = None
-        row |= noise_and_verdict(row["role"], row, row["noise"])
     for row, p in zip(family, adjusted, strict=True):
         row["p_holm"] = p
         if p > stats.ALPHA and row["verdict"] in (IMPROVED, REGRESSED):

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from statistics import median
 from typing import Any
 
-from spark_analysis.report.benchmark.blocks import RAMP, ramps_not_shown, spoilt
-from spark_analysis.report.benchmark.rounds import Variant, divided, noise_and_verdict, noise_of, per_round
-from spark_analysis.statistics.selection import Selected
+from spark_analysis.report.benchmark.blocks import RAMP, spoilt
+from spark_analysis.report.benchmark.rounds import Rounds, divided, noise_and_verdict, noise_of, per_round
 
 
 def steps(events: Sequence[dict[str, Any]], invalid: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
@@ -26,12 +25,7 @@ def steps(events: Sequence[dict[str, Any]], invalid: Sequence[dict[str, Any]]) -
     ]
 
 
-def knee(
-    modes: Sequence[dict[str, Any]],
-    found: Sequence[dict[str, Any]],
-    ramps: Mapping[Variant, Selected],
-    off_plan: str,
-) -> dict[str, Any]:
+def knee(modes: Sequence[dict[str, Any]], found: Sequence[dict[str, Any]], measured: Rounds) -> dict[str, Any]:
     """Per mode and rate the medians over rounds; per mode its capacity: the most answers a second of any step, and the
     highest rate that was sustained, each the median over rounds; and the ratios of the former by round.
     """
@@ -39,7 +33,7 @@ def knee(
     most = _most([step for step in found if not step.get("spoilt")])
 
     def not_shown(*roles: str) -> str:
-        return ramps_not_shown(ramps, off_plan, *roles)
+        return measured.not_shown(*((role, RAMP) for role in roles))
 
     ratios = {
         role: per_round(most, (role, RAMP), ("baseline", RAMP), _per_s, not_shown(role, "baseline"))

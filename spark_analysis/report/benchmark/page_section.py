@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
-from functools import partial
 from statistics import median
 from typing import Any
 
@@ -15,9 +14,9 @@ from spark_analysis.report.benchmark import knee, processor_time, verdicts
 from spark_analysis.report.benchmark.blocks import (
     FAULT,
     QUIET,
+    RAMP,
     counted,
     evaluate_blocks,
-    ramps_not_shown,
     selected,
     selected_ramps,
     slowest,
@@ -33,7 +32,6 @@ from spark_analysis.report.section import Section
 from spark_analysis.report.words import during
 from spark_analysis.statistics import counts
 from spark_analysis.statistics.counts import RECORDS, VALUE
-from spark_analysis.statistics.selection import Selected
 from spark_analysis.statistics.success import Success
 
 _OUTCOMES = [
@@ -77,7 +75,9 @@ def section(raw: Raw) -> Section:
     plan = against_plan(raw.manifest["plan"], spec, found, raw.manifest.get("schema_version", 0))
     selection = selected(found, spec["modes"])
     measured = _measured(in_blocks, together, histogram, succeeded)
-    measured = replace(measured, selected=selection, off_plan=plan["not_shown"])
+    # Ramps have no success rate: each leaves records without an answer.
+    ramps = selected_ramps(found, spec["modes"]) if spec.get("ramp") else {}
+    measured = replace(measured, selected=selection | ramps, off_plan=plan["not_shown"])
     noise = noises(measured)
     data: dict[str, Any] = {
         "workload": spec,
@@ -119,19 +119,11 @@ def section(raw: Raw) -> Section:
         else None
     )
     steps = knee.steps(raw.events, data["invalid"]) if spec.get("ramp") else []
-    ramps = selected_ramps(found, spec["modes"]) if spec.get("ramp") else {}
-    data["knee"] = knee.knee(spec["modes"], steps, ramps, plan["not_shown"]) if spec.get("ramp") else None
-    data["processor_time"] = processor_time.processor_time(spec["modes"], found, _not_shown(ramps, measured))
+    data["knee"] = knee.knee(spec["modes"], steps, measured) if spec.get("ramp") else None
+    data["processor_time"] = processor_time.processor_time(spec["modes"], found, measured, RAMP if ramps else QUIET)
     data["swaps"] = swaps(found, spec["modes"])
     data["goals"] = verdicts.goals(data, measured)
     return Section(data, tables)
-
-
-def _not_shown(ramps: Mapping[Variant, Selected], measured: Rounds) -> Callable[[str, str], str]:
-    """The verdict where two modes cannot be compared, else empty. A ramp always leaves records without an answer."""
-    if ramps:
-        return partial(ramps_not_shown, ramps, measured.off_plan)
-    return lambda above, below: measured.not_shown((above, QUIET), (below, QUIET))
 
 
 def _end_to_end(

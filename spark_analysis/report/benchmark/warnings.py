@@ -8,6 +8,9 @@ from spark_analysis.report import words
 from spark_analysis.report.benchmark import plan
 from spark_analysis.report.benchmark.oracle import early
 
+# Processor time per record, first rounds / last rounds, from which brokers may still have been compiling.
+_NOT_WARM = 1.25
+
 
 def bench_warnings(name: str, data: dict[str, Any]) -> list[str]:
     """One sentence each, the name of the run in front."""
@@ -16,7 +19,19 @@ def bench_warnings(name: str, data: dict[str, Any]) -> list[str]:
     found += [f"{text}: the ideal is wrong there." for mode in modes if (text := early(mode))]
     if data["cpu_busy"] is not None and data["cpu_busy"] >= words.SATURATED:
         found.append(words.machine(data))
-    return [f"{name}: {sentence}" for sentence in found]
+    return [f"{name}: {sentence}" for sentence in found + _not_warm(data["processor_time"])]
+
+
+def _not_warm(processor_time: dict[str, Any] | None) -> list[str]:
+    """The mode whose brokers became faster most, if that is much."""
+    modes = processor_time["modes"] if processor_time else []
+    factor, mode = max(((row["first_over_last"] or 0, row["mode"]) for row in modes), default=(0, ""))
+    if factor < _NOT_WARM:
+        return []
+    return [
+        f"a record of {mode} took the brokers {factor:.2f} times as much processor time in the first rounds as in the "
+        "last: they may not have been warm. Raise blocks.warmup_in_turns."
+    ]
 
 
 def _blocks(data: dict[str, Any]) -> list[str]:
