@@ -6,4 +6,5 @@ parts:
     modes: [safe, naive, naive-again]
     change:
       load: {rate: 970}
-      blocks: {rounds: 16, spare: 2, seconds: 10.5, settle: 0.3, warmup: 100} # 10,000 records carry a p99
+      # 10,000 records carry a p99. All modes at once saturate two cores.
+      blocks: {rounds: 22, spare: 2, seconds: 10.5, settle: 0.3, warmup: 0, warmup_in_turns: 210}

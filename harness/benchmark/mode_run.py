@@ -62,10 +62,10 @@ class ModeRun:
             _wait_answered(client)
 
     def swaps(self, from_ns: int, until_ns: int) -> int:
-        """The number of swaps in the electable sets of its topic between two times, ns since the epoch."""
-        topic = self.topics.id(self.mode.name)
+        """The number of swaps in the electable sets of its topics between two times, ns since the epoch."""
+        ids = {self.topics.id(topic) for topic in self.mode.topics}
         swapped = electable_sets.swaps(electable_sets.changes(self.cluster))
-        return sum(change.topic_id == topic and from_ns <= change.t_ns < until_ns for change in swapped)
+        return sum(change.topic_id in ids and from_ns <= change.t_ns < until_ns for change in swapped)
 
     def pids(self) -> list[int] | None:
         """The processes that work only for this mode and its neighbours on the same cluster; None where they are not
@@ -84,14 +84,15 @@ class ModeRun:
 
 
 def start_mode(workload: Workload, mode: Mode, cluster: KafkaCluster, load: LoadClients, seed: int) -> ModeRun:
-    """Creates the topic of a mode and starts its clients, paused. Raises RackspanError."""
+    """Creates the topics of a mode and starts its clients, paused. Raises RackspanError."""
     broken = {n.id for n in workload.faulted(cluster.plan.brokers)}
     # A client that asks a paused broker for metadata waits for it: it never hears of one before it is warm.
     bootstrap = ",".join(n.endpoint for n in cluster.plan.brokers if n.id not in broken)
     replicas = workload.replicas(cluster.plan.brokers, without=broken if mode.role == "unaffected" else set())
     cluster.backend.enter()  # another cluster may have a network of its own with the same addresses
     topics = Topics(bootstrap)
-    topics.create(mode.name, replicas, **workload.topic.settings, **mode.topic)
+    for topic in mode.topics:
+        topics.create(topic, replicas, **workload.topic.settings, **mode.topic)
     leader = cluster.node(next(n.name for n in cluster.plan.brokers if n.id == replicas[0][0]))
     jvm = (*_JVM[cluster.state.spec.jvm], _RAMP_HEAP if workload.ramp else _HEAP)
     clients = tuple(
@@ -125,8 +126,9 @@ def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list
     if mode.background is None:
         return [measured]
     acks, rate = mode.background.acks, mode.background.rate
+    name, topic = f"{mode.name}-background", mode.topics[-1]
     # Another seed: with the same one both would draw their gaps from the same numbers.
-    return [measured, replace(measured, producer=f"{mode.name}-background", acks=acks, rate=rate, seed=seed + 1)]
+    return [measured, replace(measured, producer=name, topic=topic, acks=acks, rate=rate, seed=seed + 1)]
 
 
 def _wait_answered(client: LoadClient) -> None:

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import math
 import random
+from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import Any
 
@@ -10,6 +12,7 @@ from harness.benchmark.workload import Blocks, Workload
 
 # The quantiles (per thousand) that a run is about: of the candidate, or without one of stock.
 PRIMARY = (500, 990)
+_WARMUP_TURN = 30  # seconds of a cluster at most: none has been idle for long at the first block
 
 
 def planned(workload: Workload, seed: int, earlier: Sequence[dict[str, Any]]) -> dict[str, Any]:
@@ -34,6 +37,23 @@ def planned(workload: Workload, seed: int, earlier: Sequence[dict[str, Any]]) ->
         "fault_first": [n for n in range(len(rows)) if fault_first(n, seed)] if workload.fault else [],
         "earlier": list(earlier),
     }
+
+
+def warmups(workload: Workload) -> list[tuple[list[int], float]]:
+    """The steps of the warm-up: the modes that send, by their place in the workload, and for how many seconds.
+
+    All modes at once may leave the JIT compiler no processor, and warm a cluster the more, the more modes it has.
+    In turns, each cluster has the load of a block for the same time.
+    """
+    plan, modes = workload.blocks, workload.modes
+    sharing = Counter(mode.cluster for mode in modes)
+    rounds = math.ceil(plan.warmup_in_turns / _WARMUP_TURN)
+    turns = [
+        ([place], plan.warmup_in_turns / rounds / sharing[mode.cluster])
+        for _ in range(rounds)
+        for place, mode in enumerate(modes)
+    ]
+    return [(list(range(len(modes))), plan.warmup), *turns]
 
 
 def order(rounds: int, modes: int, seed: int) -> list[list[int]]:

@@ -15,7 +15,7 @@ from harness.benchmark.cpu_usage import CpuTicks
 from harness.benchmark.earlier_runs import earlier_runs
 from harness.benchmark.load_clients import load_clients, priority
 from harness.benchmark.mode_run import ModeRun, start_mode
-from harness.benchmark.plan import fault_first, planned, take_turns
+from harness.benchmark.plan import fault_first, planned, take_turns, warmups
 from harness.benchmark.stalls import stall_seed, stalled
 from harness.benchmark.validity import late, reasons, saturated, too_late
 from harness.benchmark.workload import BlockFault, Limits, Ramp, Workload
@@ -66,7 +66,11 @@ def run_bench(
                 cluster.wait_in_sync()
         for cluster in clusters.values():
             cluster.progress = Progress()  # one line a block is enough
-        _warm_up(run, mode_runs, workload, seed, progress)
+        for places, seconds in warmups(workload):
+            sending = [mode_runs[place] for place in places]
+            named = "all modes" if len(sending) > 1 else sending[0].mode.shown
+            with progress.step(f"{named} warmed up for {seconds:.4g} s"):
+                _warm_up(run, sending, workload, seed, seconds)
 
         def turn(block: int, number: int, mode: int) -> list[str]:
             return _turn(run, workload, mode_runs[mode], block, number, seed, progress)
@@ -110,27 +114,25 @@ def _reported(workload: Workload, clusters: Mapping[tuple[str, int | None], Kafk
     }
 
 
-def _warm_up(run: RunFolder, mode_runs: list[ModeRun], workload: Workload, seed: int, progress: Progress) -> None:
-    """All modes at once: compiled code and filled caches are wanted here, not numbers. A closed loop goes as fast as it
+def _warm_up(run: RunFolder, mode_runs: list[ModeRun], workload: Workload, seed: int, seconds: float) -> None:
+    """The modes at once: compiled code and filled caches are wanted here, not numbers. A closed loop goes as fast as it
     is going to be measured: what it cannot send leaves no backlog. Followers are stalled as they will be.
     """
-    seconds = workload.blocks.warmup
     rates = workload.ramp.rates if workload.ramp and workload.load.unanswered_kib else []
-    with progress.step(f"all modes warmed up for {seconds:g} s"):
-        for mode_run in mode_runs:
-            run.event("phase", "warmup", "begin", {"mode": mode_run.mode.shown, "producer": mode_run.mode.name})
-            if rates:
-                mode_run.client.set_rate(rates[-1])
-            mode_run.resume()
-        with ExitStack() as stack:
-            for cluster in {m.mode.cluster: m.cluster for m in mode_runs}.values():
-                stack.enter_context(stalled(cluster, workload.stalls, stall_seed(seed, 0, "warmup")))
-            pause(seconds)
-        for mode_run in mode_runs:
-            mode_run.pause()
-            if rates:
-                mode_run.client.set_rate(rates[0])
-            run.event("phase", "warmup", "end", {"mode": mode_run.mode.shown, "producer": mode_run.mode.name})
+    for mode_run in mode_runs:
+        run.event("phase", "warmup", "begin", {"mode": mode_run.mode.shown, "producer": mode_run.mode.name})
+        if rates:
+            mode_run.client.set_rate(rates[-1])
+        mode_run.resume()
+    with ExitStack() as stack:
+        for cluster in {m.mode.cluster: m.cluster for m in mode_runs}.values():
+            stack.enter_context(stalled(cluster, workload.stalls, stall_seed(seed, 0, "warmup")))
+        pause(seconds)
+    for mode_run in mode_runs:
+        mode_run.pause()
+        if rates:
+            mode_run.client.set_rate(rates[0])
+        run.event("phase", "warmup", "end", {"mode": mode_run.mode.shown, "producer": mode_run.mode.name})
     for mode_run in mode_runs:
         mode_run.wait_answered()
 
@@ -199,7 +201,8 @@ def _healed(workload: Workload, mode_run: ModeRun) -> None:
         wait_until_calm(_CALM, _CALM_SAMPLES)  # a broker that starts takes the processors of the next block
     if workload.leaders_fail:
         for mode in [m for m in workload.modes if m.cluster == mode_run.mode.cluster]:
-            lead(mode_run.cluster, mode.name, range(workload.topic.partitions))
+            for topic in mode.topics:
+                lead(mode_run.cluster, topic, range(workload.topic.partitions))
 
 
 def _ramp(

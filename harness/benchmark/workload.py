@@ -24,11 +24,12 @@ Role = Literal["candidate", "baseline", "control", "least", "stock", "stock-cont
 
 
 class Background(Strict):
-    """A second producer that writes to a mode's topic whenever the mode does. Its latency is not compared."""
+    """A second producer that writes whenever its mode does. Its latency is not compared."""
 
     acks: str = "all"
     rate: float = Field(gt=0, le=100_000, description="records per second")
     swaps: bool = Field(False, description="a block counts only if a member of an electable set was replaced in it")
+    own_topic: bool = Field(False, description="it writes to a topic of its own, placed as the mode's, not to that")
 
 
 class Mode(Strict):
@@ -61,6 +62,12 @@ class Mode(Strict):
     def cluster(self) -> tuple[str, int | None]:
         """Distribution and level: modes with the same share a cluster."""
         return self.distribution, self.level
+
+    @property
+    def topics(self) -> tuple[str, ...]:
+        """Its topic, then that of its background producer where this has its own."""
+        # No mode has a dot in its name.
+        return (self.name, f"{self.name}.background") if self.background and self.background.own_topic else (self.name,)
 
     @property
     def needs_swaps(self) -> bool:
@@ -148,13 +155,14 @@ class Ramp(Strict):
 
 
 class Blocks(Strict):
-    """Seconds: `seconds` are measured, `settle` before them and `warmup` before all are not."""
+    """Seconds: `seconds` are measured, `settle` before them and both warm-ups before all are not."""
 
     rounds: int = Field(10, ge=1, le=1000, description="in each round every mode has one block")
     spare: int = Field(4, ge=0, le=1000, description="at most so many rounds more, one for each with an invalid block")
     seconds: float = Field(20, gt=0, le=3600)
     settle: float = Field(1, ge=0, le=600)
-    warmup: float = Field(20, ge=0, le=3600)
+    warmup: float = Field(20, ge=0, le=3600, description="all modes at once")
+    warmup_in_turns: float = Field(0, ge=0, le=3600, description="then each cluster so long, one mode at a time")
 
 
 class Limits(Strict):
@@ -295,6 +303,7 @@ class Workload(Strict):
     def changed(self, *, rounds: int | None, seconds: float | None, warmup: float | None) -> Workload:
         """A copy with other lengths; a fault then lasts as long as a block, and there are no spare rounds."""
         given = {"rounds": rounds, "seconds": seconds, "warmup": warmup, "spare": None if rounds is None else 0}
+        given["warmup_in_turns"] = None if warmup is None else 0
         blocks = self.blocks.model_copy(update={k: v for k, v in given.items() if v is not None})
         fault = self.fault
         if fault is not None and seconds is not None:

@@ -32,7 +32,7 @@ SMALL: dict[str, Any] = {
         {"name": "minisr", "role": "candidate", "acks": "min.insync.replicas"},
         {"name": "all", "role": "baseline", "acks": "all"},
     ],
-    "blocks": {"rounds": 2, "seconds": 2, "settle": 0.5, "warmup": 3},
+    "blocks": {"rounds": 2, "seconds": 2, "settle": 0.5, "warmup": 2, "warmup_in_turns": 1},
     "fault": {"how": "pause", "target": "c1", "seconds": 3, "recover": 0.5},
     "oracle": True,
     "limits": {"send_lag_p99_ms": 60000, "cpu_busy": 1, "steal": 1},
@@ -91,6 +91,9 @@ def test_a_small_run_ends_in_a_report_without_verdicts(
         assert mode["matched"] == mode["records"] > 200, "the logs of the brokers have every record"
         assert mode["early"] == 0, "a fetch is stamped before what it answers"
     manifest = run_folder.read_manifest(Path("runs") / run["run_id"])
+    events = map(json.loads, (Path("runs") / run["run_id"] / "events.jsonl").read_text().splitlines())
+    warmed = [f"{e['state']} {e['data']['producer']}" for e in events if e["name"] == "warmup"]
+    assert warmed[4:] == ["begin minisr", "end minisr", "begin all", "end all"], "one at a time, after both at once"
     assert manifest["state"] == "finished"
     place = manifest["spec"]["campaign"]
     assert (place["name"], place["part"], place["parts"]) == ("both", 2, 3) and place["id"].endswith("Z-both")
@@ -103,19 +106,19 @@ def test_a_small_run_ends_in_a_report_without_verdicts(
 def test_a_background_producer_causes_swaps_that_are_counted_by_mode(home: Path, tmp_path: Path) -> None:
     change = {
         "cluster": {"jvm": "quick"},
-        "blocks": {"rounds": 1, "seconds": 8, "warmup": 3},
+        "blocks": {"rounds": 1, "seconds": 8, "warmup": 3, "warmup_in_turns": 0},
         "load": {"rate": 150},  # as the background producer
         "stalls": {"seconds": 1, "every": 1.5},
         "limits": SMALL["limits"],
     }
     file = tmp_path / "swaps.yaml"
-    part = {"workload": "electable-swaps", "modes": ["swaps", "all"], "change": change}
+    part = {"workload": "electable-neighbour", "modes": ["own", "beside", "none"], "change": change}
     file.write_text(yaml.safe_dump({"name": "swaps", "parts": [part]}))
     done = rackspan("bench", str(file), "--seed", "3", "--out", str(tmp_path / "out"), home=home, seconds=500)
     assert done.returncode == 0, done.stderr
     (run,) = json.loads((tmp_path / "out/report.json").read_text())["runs"]
-    with_set, without = (row["swaps"] for row in run["bench"]["swaps"])
-    assert with_set > 0 and without == 0
+    own, beside, without = (row["swaps"] for row in run["bench"]["swaps"])
+    assert own > 0 and beside > 0 and without == 0
     assert all(b["records"] < 1.5 * 150 * b["seconds"] for b in run["bench"]["blocks"]), "one producer is measured"
 
 

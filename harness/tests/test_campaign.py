@@ -10,6 +10,7 @@ import yaml
 
 from harness.benchmark import campaign, workload
 from harness.benchmark.campaign import Outage
+from harness.benchmark.plan import warmups
 from harness.benchmark.workload import Workload
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
@@ -81,7 +82,8 @@ def test_near_far_takes_less_than_an_hour() -> None:
         assert isinstance(part, Workload)
         fault = 0.0 if part.fault is None else part.blocks.settle + part.fault.seconds + part.fault.recover + 5
         block = part.blocks.settle + part.blocks.seconds + 0.6 + fault  # and the time to control it
-        seconds += 35 + part.blocks.warmup + part.blocks.rounds * len(part.modes) * block  # and the start of a cluster
+        seconds += sum(length for _, length in warmups(part))
+        seconds += 35 + part.blocks.rounds * len(part.modes) * block  # and the start of a cluster
     assert 20 * 60 < seconds < 60 * 60
 
 
@@ -135,3 +137,10 @@ def test_an_invalid_part_is_refused_with_the_reason(tmp_path: Path, part: dict[s
 def test_a_campaign_needs_a_part(tmp_path: Path) -> None:
     with pytest.raises(RackspanError, match="parts: List should have at least 1 item"):
         campaign.load(made(tmp_path))
+
+
+def test_clusters_are_warmed_up_for_the_same_time_however_many_modes_they_have() -> None:
+    (tail,) = campaign.load("electable-tail").parts
+    assert isinstance(tail, Workload) and [mode.level for mode in tail.modes] == [2, 1, 1]
+    assert warmups(tail) == [([0, 1, 2], 0), *[([0], 30), ([1], 15), ([2], 15)] * 7]
+    assert warmups(tail.changed(rounds=None, seconds=None, warmup=2)) == [([0, 1, 2], 2)]

@@ -285,6 +285,12 @@ def test_a_background_producer_writes_to_the_topic_of_its_mode_with_acks_of_its_
         workload.checked({**swaps.model_dump(), "consume": True}, "here")
 
 
+def test_a_background_producer_may_have_a_topic_of_its_own() -> None:
+    neighbour = workload.load("electable-neighbour")
+    topics = [[p.topic for p in producers(neighbour, mode, "host:1", 1)] for mode in neighbour.modes[:2]]
+    assert topics == [["own", "own"], ["beside", "beside.background"]]
+
+
 @pytest.mark.parametrize("name", ["against-stock", "full-speed"])
 def test_distributions_are_compared_with_the_same_modes_and_no_candidate(name: str) -> None:
     both = workload.load(name)
