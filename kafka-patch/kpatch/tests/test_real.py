@@ -68,6 +68,7 @@ def test_an_older_javac_shows_in_classes_of_java_sources_alone(tmp_path: Path, m
             assert c.total - len(c.java_differ) >= 280
 
 
+@pytest.mark.timeout(2 * 3600)  # nearly three minutes a patch on slow processors that are shared
 def test_each_prefix_of_the_series_compiles(tmp_path: Path) -> None:
     up = upstream.load()
     assert prefixes.check(up, cli.sources(up), tmp_path, print) == len(series.read_series(paths.PATCHES))
