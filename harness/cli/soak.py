@@ -81,7 +81,7 @@ def soak(
         typer.Option(
             metavar="FOLDER",
             help="Run no cycle: join the parts of a soak that ran on several clusters; once for each part.",
-            show_default=False,
+            show_default="none",
         ),
     ] = None,
     to: Annotated[
