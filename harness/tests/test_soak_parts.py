@@ -22,6 +22,7 @@ from harness.soak.schedule import ScheduledFault
 
 _ORIGIN = {"seed": 5, "checker": "abc"}
 _TOTALS = {"sent": 10, "acknowledged": 8, "refused": 1, "unknown": 1, "longest_silence_ms": 2100}
+SCHEMA = "harness/run_folder/schema.json"
 
 
 def part(folder: Path, *numbers: int, lost: int = 0, **origin: object) -> Path:
@@ -58,18 +59,28 @@ def test_a_soak_is_not_continued_with_another_checker_build_or_cluster(tmp_path:
     assert any(re.fullmatch("build '0', not '[0-9a-f]{12}'", other) for other in others)
 
 
-def test_the_version_of_the_checker_changes_with_a_rule_and_not_with_the_report(tmp_path: Path) -> None:
-    copy = tmp_path / "spark_analysis"
-    shutil.copytree(project_root() / copy.name, copy, ignore=shutil.ignore_patterns("tests"))
-
-    def version_after_a_change_of(name: str) -> str:
-        with (copy / name).open("a") as file:
-            file.write("# changed\n")
-        command = [sys.executable, "-E", "-m", "spark_analysis", "checker-version"]
-        return subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=True).stdout.strip()
-
-    assert version_after_a_change_of("report/render.py") == checker_version()
-    assert version_after_a_change_of("checker/ack_rules.py") != checker_version()
+@pytest.mark.parametrize(
+    ("changed", "counts"),
+    [
+        ("spark_analysis/checker/ack_rules.py", True),
+        ("spark_analysis/input/older_versions.py", True),  # imported by a module that the checker imports
+        (SCHEMA, True),
+        ("spark_analysis/report/render.py", False),
+        ("spark_analysis/statistics/stats.py", False),
+    ],
+)
+def test_the_version_of_the_checker_changes_with_what_a_verdict_follows_from(
+    tmp_path: Path, changed: str, counts: bool
+) -> None:
+    analysis = project_root() / "spark_analysis"
+    shutil.copytree(analysis, tmp_path / analysis.name, ignore=shutil.ignore_patterns("tests"))
+    (tmp_path / SCHEMA).parent.mkdir(parents=True)
+    shutil.copy(project_root() / SCHEMA, tmp_path / SCHEMA)
+    with (tmp_path / changed).open("a") as file:
+        file.write("\n")
+    command = [sys.executable, "-E", "-m", "spark_analysis", "checker-version"]
+    version = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=True).stdout.strip()
+    assert (version != checker_version()) == counts
 
 
 @pytest.mark.parametrize(("lost", "code"), [(0, Exit.OK), (3, Exit.FAILED)])
