@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import zlib
 from collections.abc import Mapping
+from functools import cache
 from typing import Any
 
 import pyarrow as pa
@@ -38,41 +39,45 @@ def read_replicas(
     except RackspanError:
         same = False
     for partition, brokers in sorted(assignment.items()):
+        parsed = cache(_records)  # replicas mostly have the same bytes
         for broker in brokers:
             node = _broker(cluster, broker)
             read = segments(node, f"{topic}-{partition}")
-            rows = [row for data in read for row in parse(data, node, topic, partition)]
-            if rows:
-                run.add_replicas(pa.Table.from_pylist(rows, arrow_schema("replicas")), f"{topic}-{partition}-{broker}")
-            reported = {"topic": topic, "partition": partition, "node": node.name, "broker": broker}
-            run.event("note", "replica", "point", reported | {"end_offset": _end_of(rows, read)})
+            records = parsed(tuple(read))
+            place = {"topic": topic, "partition": partition, "node": node.name, "broker": broker}
+            if len(records):
+                run.add_replicas(_at(place, records), f"{topic}-{partition}-{broker}")
+            run.event("note", "replica", "point", place | {"end_offset": _end_of(records, read)})
     return same
 
 
-def _end_of(rows: list[Row], read: list[bytes]) -> int:
+def _end_of(records: pa.Table, read: list[bytes]) -> int:
     """The offset behind the last record; 0 for an empty log, -1 where there is none."""
-    return rows[-1]["offset"] + 1 if rows else 0 if read else -1
+    return int(records["offset"][-1].as_py()) + 1 if len(records) else 0 if read else -1
+
+
+def _records(log: tuple[bytes, ...]) -> pa.Table:
+    """The rows of these segments; the columns that name the replica are null."""
+    return pa.Table.from_pylist([row for data in log for row in parse(data)], arrow_schema("replicas"))
+
+
+def _at(place: Row, records: pa.Table) -> pa.Table:
+    """The rows with the columns that name the replica."""
+    same = {name: pa.repeat(value, len(records)) for name, value in place.items()}
+    return pa.table({name: same.get(name, records[name]) for name in records.column_names}, records.schema)
 
 
 def replica_rows(node: KafkaNode, topic: str, partition: int) -> list[Row]:
     """The rows of one replica's log; none if the node has no such log."""
-    return [row for data in segments(node, f"{topic}-{partition}") for row in parse(data, node, topic, partition)]
+    return [row for data in segments(node, f"{topic}-{partition}") for row in parse(data)]
 
 
-def parse(data: bytes, node: KafkaNode, topic: str, partition: int) -> list[Row]:
-    """The rows of one segment. A batch cut short at its end is skipped."""
+def parse(data: bytes) -> list[Row]:
+    """The rows of one segment, without the columns that name the replica. A batch cut short at its end is skipped."""
     rows: list[Row] = []
     for at in batches(data):
         batch = DefaultRecordBatch(data[at.position : at.position + at.size])
-        common = {
-            "node": node.name,
-            "broker": node.node.id,
-            "topic": topic,
-            "partition": partition,
-            "leader_epoch": batch.leader_epoch,
-            "batch_crc": batch.crc,
-            "control": int(batch.is_control_batch),
-        }
+        common = {"leader_epoch": batch.leader_epoch, "batch_crc": batch.crc, "control": int(batch.is_control_batch)}
         for record in batch:
             value = None if batch.is_control_batch else record.value
             producer, seq, due_ns = content(value)
