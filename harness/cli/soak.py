@@ -24,6 +24,7 @@ HEAP = {"broker": "256m", "controller": "128m"}
 
 
 def soak(
+    context: typer.Context,
     cycles: Annotated[int, typer.Option(min=1, metavar="COUNT", help="Number of cycles.")] = 3,
     seed: Annotated[
         int | None,
@@ -92,14 +93,15 @@ def soak(
     ] = None,
 ) -> None:
     """Run cycles of load and faults, read every replica after each cycle, and check for lost acknowledged records."""
-    from harness.soak.parts import joined  # here: every command would wait for these imports
+    from harness.soak.parts import joined, keep  # here: every command would wait for these imports
     from harness.soak.run import run_soak
     from harness.soak.schedule import kinds_of
 
     place = to or project_root() / "build" / "soak"
     if join:
+        _refuse_options_of_cycles(context)
         complete = joined(join)
-        complete.write(place)
+        keep(complete, place)
         _conclude(complete, "check.html of each part")
         return
     seed = random.SystemRandom().randrange(1 << 31) if seed is None else seed
@@ -126,6 +128,16 @@ def soak(
         progress=progress,
     )
     _conclude(done, str(place / "check.html"))
+
+
+def _refuse_options_of_cycles(context: typer.Context) -> None:
+    """Raises RackspanError (exit code 2) for an option that --join would ignore."""
+    sources = {name: context.get_parameter_source(name) for name in context.params if name not in ("join", "to")}
+    given = [f"--{name.replace('_', '-')}" for name, source in sources.items() if source and source.name != "DEFAULT"]
+    if given:
+        raise usage_error(
+            "--join runs no cycle", observed=", ".join(sorted(given)), do="leave out all options but --join and --out"
+        )
 
 
 def _conclude(done: Soak, details: str) -> None:

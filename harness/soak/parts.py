@@ -61,6 +61,18 @@ def joined(folders: Sequence[Path]) -> Soak:
     return Soak(parts[0].origin, cycles)
 
 
+def keep(soak: Soak, out: Path) -> None:
+    """Writes a joined soak. Raises RackspanError: exit code 2 where `out` has cycles that it lacks; 4 if damaged."""
+    before = read(out).cycles if _file(out) else []
+    if others := [cycle for cycle in before if cycle not in soak.cycles]:
+        raise usage_error(
+            f"the soak in {out} would be written over",
+            observed=f"its cycle {others[0].number} is in none of the parts",
+            do="choose another folder with --out",
+        )
+    soak.write(out)
+
+
 def read(folder: Path) -> Soak:
     """The soak in a folder, from soak.json or soak.json.gz. Raises RackspanError: exit code 2 without, 4 if damaged."""
     file = _file(folder)

@@ -110,6 +110,31 @@ def test_parts_that_do_not_fit_are_refused(
     assert (e.value.observed, e.value.code) == (observed, Exit.USAGE)
 
 
+def test_a_join_refuses_the_options_of_cycles(tmp_path: Path) -> None:
+    options = ["--join", str(part(tmp_path / "a", 1)), "--min-racks", "2", "--cycles", "300"]
+    error = CliRunner().invoke(app, ["soak", *options, "--out", str(tmp_path / "all")]).exception
+    assert isinstance(error, RackspanError) and error.code == Exit.USAGE
+    assert str(error) == (
+        "--join runs no cycle\n  observed: --cycles, --min-racks\n"
+        "  do:       leave out all options but --join and --out"
+    )
+    assert not (tmp_path / "all").exists()
+
+
+def test_a_join_writes_over_one_of_its_parts_and_over_no_other_soak(tmp_path: Path) -> None:
+    first, second, other = part(tmp_path / "a", 1), part(tmp_path / "b", 2), part(tmp_path / "c", 1, lost=1)
+    join = ["soak", "--join", str(first), "--join", str(second), "--out"]
+    error = CliRunner().invoke(app, [*join, str(other)]).exception
+    assert isinstance(error, RackspanError) and error.code == Exit.USAGE
+    assert str(error) == (
+        f"the soak in {other} would be written over\n  observed: its cycle 1 is in none of the parts\n"
+        "  do:       choose another folder with --out"
+    )
+    assert [cycle.anomalies for cycle in read(other).cycles] == [1]
+    assert CliRunner().invoke(app, [*join, str(first)]).exit_code == Exit.OK
+    assert [cycle.number for cycle in read(first).cycles] == [1, 2]
+
+
 def test_a_folder_without_a_soak_is_refused(tmp_path: Path) -> None:
     with pytest.raises(RackspanError, match="soak not found in") as e:
         joined([tmp_path])
