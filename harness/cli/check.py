@@ -14,6 +14,7 @@ from harness.cli.options import ReportFolderOption, is_url
 from harness.cli.output import ConsoleProgress
 from harness.cli.report import prepare_object_store
 from harness.common.paths import project_root
+from harness.common.subprocesses import ANALYSIS
 
 
 def check(
@@ -29,7 +30,7 @@ def check(
     """Check run folders again for lost acknowledged records; exit code 1 if there are any, 3 if a log was not read."""
     prepare_object_store(runs, ConsoleProgress())
     places = [run if is_url(run) else str(Path(run).absolute()) for run in runs]
-    command = [sys.executable, "-m", "spark_analysis", "check", *places]
+    command = [*ANALYSIS, "check", *places]
     command += ["--out", str((to or project_root() / "build" / "check").absolute())]
     done = subprocess.run(command, cwd=project_root(), env={**os.environ, "PYSPARK_PYTHON": sys.executable})
     raise typer.Exit(done.returncode)

@@ -22,7 +22,7 @@ from harness.common.atomic_files import write_aside
 from harness.common.errors import Exit, RackspanError, usage_error
 from harness.common.paths import project_root
 from harness.common.progress import Progress
-from harness.common.subprocesses import Finished, run
+from harness.common.subprocesses import ANALYSIS, Finished, run
 from harness.distribution.build import fetch_object_store
 
 OBJECT_STORES = ("s3a://", "s3://")
@@ -231,7 +231,7 @@ def _analysed(
     failure: Callable[[Finished], RackspanError],
 ) -> Analysis:
     """Runs the analysis; raises the failure where it made no page."""
-    command = [sys.executable, "-m", "spark_analysis", *arguments]
+    command = [*ANALYSIS, *arguments]
     command += ["--gate", str(gate.absolute())] if gate else []
     with progress.step(step) as update:
         done = run(command, update, {"PYSPARK_PYTHON": sys.executable})
@@ -252,7 +252,7 @@ def _code(done: Finished) -> Exit:
 
 def check_gates(gate: Path) -> None:
     """Raises RackspanError (exit code 2) if the analysis refuses a file of gates; computes nothing."""
-    done = run([sys.executable, "-m", "spark_analysis", "gates", str(gate.absolute())], lambda line: None)
+    done = run([*ANALYSIS, "gates", str(gate.absolute())], lambda line: None)
     if done.code:
         raise _error(done.reported, Exit.USAGE) or RackspanError(
             f"{gate} could not be checked", observed="\n".join(done.reported[-20:]), do="see the lines above"

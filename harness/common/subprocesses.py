@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import os
 import subprocess
+import sys
 import tempfile
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from harness.common.paths import project_root
 from harness.common.progress import Update
+
+ANALYSIS = (sys.executable, "-m", "spark_analysis")  # a program of its own, never imported
 
 
 @dataclass(frozen=True)

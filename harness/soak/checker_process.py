@@ -4,21 +4,19 @@ from __future__ import annotations
 
 import json
 import subprocess
-import sys
 from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
 
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
-
-_ANALYSIS = (sys.executable, "-m", "spark_analysis")
+from harness.common.subprocesses import ANALYSIS
 
 
 def checker_version() -> str:
     """A digest of the programs that a verdict depends on. Raises RackspanError."""
     done = subprocess.run(
-        [*_ANALYSIS, "checker-version"], cwd=project_root(), capture_output=True, text=True, check=False
+        [*ANALYSIS, "checker-version"], cwd=project_root(), capture_output=True, text=True, check=False
     )
     if done.returncode:
         observed = done.stderr.strip()[-1000:]
@@ -37,7 +35,7 @@ class CheckerProcess:
         self._out.mkdir(parents=True, exist_ok=True)
         with self._reported.open("w", encoding="utf-8") as reported:
             self._process = subprocess.Popen(
-                [*_ANALYSIS, "check", "--out", str(self._out)],
+                [*ANALYSIS, "check", "--out", str(self._out)],
                 cwd=project_root(),
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
