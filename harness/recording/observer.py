@@ -74,13 +74,18 @@ class Observer:
             self._run.add_watermarks(pa.Table.from_pylist(list(self._marks), arrow_schema("watermarks")), "observer")
 
     def _catch_up(self) -> None:
-        """Waits until what the partitions have now was received. Raises WaitTimeout."""
+        """Waits until what the partitions have now was received, and is below a sampled high watermark.
+
+        Raises WaitTimeout.
+        """
         ends: dict[int, int] = {}
 
         def reached() -> bool:
             if len(ends) < len(self._partitions):
                 ends.update((partition, found.offset) for partition, found in self._answers())
-            behind = [p for p in self._partitions if p not in ends or self._reached.get(p, 0) < ends[p]]
+            sampled = {mark["partition"]: mark["high_watermark"] for mark in list(self._marks)}
+            known = {p: min(self._reached.get(p, 0), sampled.get(p, 0)) for p in self._partitions}
+            behind = [p for p in self._partitions if p not in ends or known[p] < ends[p]]
             return bool(self._failed) or not behind
 
         wait_for(f"the observer of {self._topic} to catch up", reached, _LATE_SECONDS)

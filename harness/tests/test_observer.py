@@ -95,3 +95,25 @@ def test_an_observer_that_never_reached_a_broker_is_noted(tmp_path: Path, monkey
         pass
     [failed] = _failed(run)
     assert failed["error"].startswith("WaitTimeout: gave up waiting for the observer of observed to catch up after")
+
+
+def test_the_observer_waits_for_a_high_watermark_at_the_end_of_the_log(
+    shared: KafkaCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    Topics(shared.bootstrap).create("sampled-late", [[1, 2, 3]])
+    ask = Observer._ask
+
+    def late(self: Observer) -> None:
+        """As if a query had got no answer until all records were read."""
+        wait_for("all records", lambda: self.update >= RECORDS, 60)
+        self._ended.wait(2)
+        ask(self)
+
+    monkeypatch.setattr(Observer, "_ask", late)
+    producer = Producer({"bootstrap.servers": shared.bootstrap})
+    with RunFolder.create(tmp_path, "late") as run, Observer(run, "sampled-late", 1, lambda: shared.bootstrap):
+        for seq in range(RECORDS):
+            producer.produce("sampled-late", payload.value("p", seq, 1))
+        assert producer.flush(60) == 0
+    marks = [pq.read_table(file)["high_watermark"].to_pylist() for file in (run.path / "watermarks").iterdir()]
+    assert [one[-1] for one in marks] == [RECORDS]
