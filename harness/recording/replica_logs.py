@@ -58,7 +58,7 @@ def _end_of(records: pa.Table, read: list[bytes]) -> int:
 
 def _records(log: tuple[bytes, ...]) -> pa.Table:
     """The rows of these segments; the columns that name the replica are null."""
-    return pa.Table.from_pylist([row for data in log for row in parse(data)], arrow_schema("replicas"))
+    return pa.Table.from_pylist([row for data in log for row in rows_of(data)], arrow_schema("replicas"))
 
 
 def _at(place: Row, records: pa.Table) -> pa.Table:
@@ -67,12 +67,7 @@ def _at(place: Row, records: pa.Table) -> pa.Table:
     return pa.table({name: same.get(name, records[name]) for name in records.column_names}, records.schema)
 
 
-def replica_rows(node: KafkaNode, topic: str, partition: int) -> list[Row]:
-    """The rows of one replica's log; none if the node has no such log."""
-    return [row for data in segments(node, f"{topic}-{partition}") for row in parse(data)]
-
-
-def parse(data: bytes) -> list[Row]:
+def rows_of(data: bytes) -> list[Row]:
     """The rows of one segment, without the columns that name the replica. A batch cut short at its end is skipped."""
     rows: list[Row] = []
     for at in batches(data):

@@ -4,10 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from kafka.record import MemoryRecords
-
 from harness.cluster.node import KafkaNode
-from harness.recording.payload import author
+from harness.recording.replica_logs import rows_of
 from harness.recording.segment_files import segments
 
 
@@ -32,14 +30,5 @@ def end_offset(node: KafkaNode, topic: str, partition: int = 0) -> int:
 
 
 def parse(data: bytes) -> list[Stored]:
-    """Records of a segment. A batch cut short at the end is skipped."""
-    found: list[Stored] = []
-    batches = MemoryRecords(data)
-    while batches.has_next():
-        batch = batches.next_batch()
-        if batch is None:
-            break
-        if getattr(batch, "is_control_batch", False):
-            continue
-        found += [Stored(record.offset, *author(record.value)) for record in batch]
-    return found
+    """Records of a segment, without markers. A batch cut short at the end is skipped."""
+    return [Stored(row["offset"], row["producer"], row["seq"]) for row in rows_of(data) if not row["control"]]

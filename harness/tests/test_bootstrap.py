@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -64,3 +65,9 @@ def test_paths_are_those_of_the_callers_folder(tmp_path: Path) -> None:
         "error: own.yaml is not valid\n  observed: no key 'controler'; did you mean 'controller' or 'controllers'?"
         in (done.stderr)
     )
+
+
+def test_the_lock_has_versions_and_hashes_and_no_source_of_packages() -> None:
+    lines = (project_root() / "requirements.lock").read_text(encoding="utf-8").splitlines()
+    allowed = re.compile(r"[\w.\[\],-]+==[\w.!]+ \\|    --hash=sha256:[0-9a-f]{64}( \\)?|#.*|")
+    assert [line for line in lines if not allowed.fullmatch(line)] == []

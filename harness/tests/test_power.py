@@ -15,7 +15,7 @@ from harness.common.errors import RackspanError
 from harness.faults.power import lose_unflushed, power_cut
 from harness.recording import payload
 from harness.recording.log_files import METADATA, Cut, Loss, batches, loss, recovery_points
-from harness.recording.replica_logs import replica_rows
+from harness.recording.segments import stored
 from harness.run_folder.run_folder import RunFolder, read_events
 from harness.tests.conftest import small
 
@@ -134,6 +134,6 @@ def produce(cluster: KafkaCluster, begin: int, end: int) -> None:
 
 
 def offsets(cluster: KafkaCluster) -> list[int]:
-    rows = replica_rows(cluster.node("a1"), "t", 0)
-    assert [r["seq"] for r in rows] == [r["offset"] for r in rows]
-    return [r["offset"] for r in rows]
+    records = stored(cluster.node("a1"), "t")
+    assert [r.seq for r in records] == [r.offset for r in records]
+    return [r.offset for r in records]
