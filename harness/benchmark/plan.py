@@ -53,7 +53,8 @@ def warmups(workload: Workload) -> list[tuple[list[int], float]]:
         for _ in range(rounds)
         for place, mode in enumerate(modes)
     ]
-    return [(list(range(len(modes))), plan.warmup), *turns]
+    at_once = [(list(range(len(modes))), plan.warmup)] if plan.warmup else []
+    return at_once + turns
 
 
 def order(rounds: int, modes: int, seed: int) -> list[list[int]]:

@@ -142,5 +142,5 @@ def test_a_campaign_needs_a_part(tmp_path: Path) -> None:
 def test_clusters_are_warmed_up_for_the_same_time_however_many_modes_they_have() -> None:
     (tail,) = campaign.load("electable-tail").parts
     assert isinstance(tail, Workload) and [mode.level for mode in tail.modes] == [2, 1, 1]
-    assert warmups(tail) == [([0, 1, 2], 0), *[([0], 30), ([1], 15), ([2], 15)] * 7]
+    assert warmups(tail) == [([0], 30), ([1], 15), ([2], 15)] * 7
     assert warmups(tail.changed(rounds=None, seconds=None, warmup=2)) == [([0, 1, 2], 2)]
