@@ -135,9 +135,7 @@ def _refuse_options_of_cycles(context: typer.Context) -> None:
     sources = {name: context.get_parameter_source(name) for name in context.params if name not in ("join", "to")}
     given = [f"--{name.replace('_', '-')}" for name, source in sources.items() if source and source.name != "DEFAULT"]
     if given:
-        raise usage_error(
-            "--join runs no cycle", observed=", ".join(sorted(given)), do="leave out all options but --join and --out"
-        )
+        raise usage_error("--join runs no cycle", observed=", ".join(sorted(given)), do="give only --join and --out")
 
 
 def _conclude(done: Soak, details: str) -> None:

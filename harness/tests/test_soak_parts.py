@@ -115,8 +115,7 @@ def test_a_join_refuses_the_options_of_cycles(tmp_path: Path) -> None:
     error = CliRunner().invoke(app, ["soak", *options, "--out", str(tmp_path / "all")]).exception
     assert isinstance(error, RackspanError) and error.code == Exit.USAGE
     assert str(error) == (
-        "--join runs no cycle\n  observed: --cycles, --min-racks\n"
-        "  do:       leave out all options but --join and --out"
+        "--join runs no cycle\n  observed: --cycles, --min-racks\n  do:       give only --join and --out"
     )
     assert not (tmp_path / "all").exists()
 
@@ -154,3 +153,9 @@ def test_a_damaged_soak_is_one_error(tmp_path: Path, damage: str) -> None:
     with pytest.raises(RackspanError, match=f"{name} cannot be read as a soak") as e:
         carried_on(tmp_path, _ORIGIN, 2)
     assert e.value.code == Exit.ENVIRONMENT
+
+
+def test_the_tables_of_the_published_soak_follow_from_its_cycles() -> None:
+    results = project_root() / "docs" / "results"
+    soak, page = joined([results / "soak"]), (results / "durability.md").read_text(encoding="utf-8")
+    assert f"{soak.options()}\n\n{soak.by_kind()}\n\n{soak.tried()}\n" in page
