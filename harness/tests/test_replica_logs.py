@@ -17,7 +17,6 @@ RECORDS = 5
 
 
 def test_a_replica_that_differs_in_one_byte_is_filed_with_it(shared: KafkaCluster, tmp_path: Path) -> None:
-
     Topics(shared.bootstrap).create("one-byte", [[1, 2, 3]])
     shared.wait_in_sync()
     producer = Producer({"bootstrap.servers": shared.bootstrap, "acks": "all"})
