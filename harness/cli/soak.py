@@ -141,7 +141,7 @@ def _refuse_options_of_cycles(context: typer.Context) -> None:
 def _conclude(done: Soak, details: str) -> None:
     out.print(done.text(), markup=False, soft_wrap=True)
     if code := done.exit_code:
-        unknown = "not known: a log was not read, or no record was acknowledged"
+        unknown = "not known: a cycle was not checked completely, or no record was acknowledged"
         observed = "some cycles failed" if code == Exit.FAILED else unknown
         err.print(f"{observed}: see {details}", markup=False)
         raise typer.Exit(code)

@@ -47,6 +47,16 @@ class Cycle:
         """Number of anomalies found."""
         return sum(self.verdict["counts"].values())
 
+    def lines(self) -> list[str]:
+        """The outcome, what was not checked, and what elections lost. Few cycles try each promise; that is no outcome
+        of a cycle but of the soak.
+        """
+        found = ", ".join(f"{number} {kind}" for kind, number in self.verdict["counts"].items())
+        outcome = f"anomalies ({found})" if self.anomalies else "no anomaly" if self.good else "unknown"
+        lines = [f"{outcome}, {self.verdict['totals']['acknowledged']} acknowledged"]
+        lines += [f"not checked: {what}" for what in self.verdict.get("unread", ())]
+        return [*lines, *filter(None, [lost_to_elections([self.verdict])])]
+
 
 @dataclass
 class Soak:

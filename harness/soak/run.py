@@ -19,7 +19,7 @@ from harness.soak.checker_process import CheckerProcess, checker_version
 from harness.soak.cycle import run_cycle
 from harness.soak.inject import FaultPlace, act
 from harness.soak.parts import carried_on
-from harness.soak.results import Cycle, Soak, lost_to_elections, words
+from harness.soak.results import Cycle, Soak, words
 from harness.soak.schedule import EVERYWHERE, Kind, ScheduledFault, schedule, without_degrades
 from harness.spec.cluster_spec import ClusterSpec
 from harness.spec.rackspan_level import formatted_level
@@ -118,12 +118,11 @@ def _evaluated(soak: Soak, out: Path, cycle: _Waiting, progress: Progress) -> No
     if not cycle.verdict.done():
         with progress.step(f"cycle {cycle.number} evaluated"):
             cycle.verdict.result()
-    verdict = cycle.verdict.result()
-    soak.cycles.append(Cycle(cycle.number, cycle.run.name, cycle.faults, verdict))
+    evaluated = Cycle(cycle.number, cycle.run.name, cycle.faults, cycle.verdict.result())
+    soak.cycles.append(evaluated)
     soak.write(out)
-    progress.note(f"cycle {cycle.number}: {verdict['verdict']}, {verdict['totals']['acknowledged']} acknowledged")
-    if lost := lost_to_elections([verdict]):
-        progress.note(f"cycle {cycle.number}: {lost}")
+    for line in evaluated.lines():
+        progress.note(f"cycle {cycle.number}: {line}")
 
 
 @contextmanager

@@ -282,6 +282,21 @@ def test_a_soak_says_how_often_each_promise_was_tried() -> None:
     assert not soak_of(quiet | {"unread": ["orders-0: 2 of 3 replicas read"]}).good
 
 
+def test_a_cycle_is_printed_as_unknown_only_with_what_was_not_checked() -> None:
+    untried = _GOOD | {"verdict": "unknown", "unread": [], "untried": ["ack-under-racks"]}
+    unread = untried | {"unread": ["orders-0: 2 of 3 replicas read"]}
+    assert [cycle.lines() for cycle in soak_of(untried, unread, _BAD).cycles] == [
+        ["no anomaly, 8 acknowledged"],
+        ["unknown, 8 acknowledged", "not checked: orders-0: 2 of 3 replicas read"],
+        ["anomalies (3 lost-write), 8 acknowledged"],
+    ]
+    level_2 = _GOOD | {"totals": _TOTALS | {"acknowledged_by_set": 7}}
+    assert soak_of(level_2).cycles[0].lines() == [
+        "no anomaly, 8 acknowledged",
+        "7 records acknowledged with acks=min.insync.replicas at level 2: none may be lost",
+    ]
+
+
 def test_only_a_distribution_with_levels_has_producers_with_acks_min_insync_replicas() -> None:
     stock, ours = (cycle_producers("", "t", 10, level) for level in (0, 2))
     assert [(p.producer, p.acks, p.retries) for p in stock] == [
