@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import sys
+from collections.abc import Callable
+from pathlib import Path
 from typing import Annotated, Any, Literal
 
 import typer
@@ -18,7 +20,9 @@ from harness.cli.system_packages import BUILD, NETWORKS, install
 from harness.cli.test import report_failures, results_folder
 from harness.common.errors import Exit
 from harness.common.paths import project_root
+from harness.common.progress import Progress
 from harness.distribution.build import build
+from harness.network.link_measurement import DelaysNotHeld
 from harness.network.netns_support import attempt
 from harness.spec.cluster_spec import parse
 
@@ -40,6 +44,22 @@ def comparison(no_networks: str) -> Workload:
     return workload.load(FAR_RACK)
 
 
+def compare(runs: Path, chosen: Callable[[str], Workload], progress: Progress) -> Path:
+    """Runs the workload with a far rack, and returns the run folder. A machine without networks, or one that does not
+    hold their delays, runs the other one: `chosen` gives them as `comparison` does. Raises RackspanError.
+    """
+    from harness.benchmark.run import run_bench  # here, as every command would wait for what it imports
+
+    reason = attempt().skip_reason
+    if not reason:
+        try:
+            return run_bench(runs, chosen(""), progress=progress)
+        except DelaysNotHeld as e:
+            reason = e.brief
+    progress.note(f"no rack can be far here ({reason}): the comparison pauses a follower")
+    return run_bench(runs, chosen(reason), progress=progress)
+
+
 def run(
     to: ReportFolderOption = None,
     results: ResultsOption = None,
@@ -56,24 +76,22 @@ def run(
     ] = "full",
 ) -> None:
     """Build, run the outage plan and the latency comparison on real clusters, and write the report."""
-    from harness.benchmark.outage import Stretches, run_outage
-    from harness.benchmark.run import run_bench  # here, as every command would wait for what it imports
+    from harness.benchmark.outage import Stretches, run_outage  # as in `compare`
+
+    def chosen(no_networks: str) -> Workload:
+        compared = comparison(no_networks).changed(rounds=rounds, seconds=block, warmup=warmup)
+        return compared.model_copy(update={"cluster": compared.cluster.model_copy(update={"jvm": jvm})})
 
     progress = ConsoleProgress()
     install([*BUILD, NETWORKS], progress)
     build(progress)
     folder = (results or results_folder()).resolve()
     plan = test_stages.total(test_stages.run([system_tests("outage plan", [PLAN], folder)], folder / "logs", progress))
-    no_networks = attempt().skip_reason
-    if no_networks:
-        progress.note(f"no rack can be far here ({no_networks}): the comparison pauses a follower")
-    compared = comparison(no_networks).changed(rounds=rounds, seconds=block, warmup=warmup)
-    compared = compared.model_copy(update={"cluster": compared.cluster.model_copy(update={"jvm": jvm})})
     trial: dict[str, Any] = {"spec": parse(TRIAL), "rate": TRIAL_RATE} if jvm == "quick" else {}
     stretches = None if block is None else Stretches(*[block] * 4)
     runs = [
         run_outage(report.runs_folder(), stretches=stretches, progress=progress, **trial),
-        run_bench(report.runs_folder(), compared, progress=progress),
+        compare(report.runs_folder(), chosen, progress),
     ]
     page = report.write(runs, to or project_root() / "build" / "report", progress)
     reported = json.loads(page.with_name("report.json").read_text(encoding="utf-8"))

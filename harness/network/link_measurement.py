@@ -11,7 +11,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-from harness.common.errors import environment_error
+from harness.common.errors import Exit, RackspanError
 from harness.common.wait import pause
 from harness.hosts.host import Host
 from harness.spec.links import LinkState, Pair
@@ -26,6 +26,18 @@ _GOOD = 0.04  # not worth another round
 _MORE_TRIES, _PASSES_S = 2, 10  # other load of the machine may pass
 _LEAST_SAMPLES, _LONGEST_MS = 5, 2000  # a long link is measured no longer than this, if less often
 _SAMPLE_GAP_S = "0.004"
+
+
+class DelaysNotHeld(RackspanError):
+    """This machine does not hold the delays between racks now."""
+
+    def __init__(self, observed: str) -> None:
+        super().__init__(
+            "the delays between racks are not what was requested",
+            observed=observed,
+            do="give the machine less other work, or request longer delays",
+            code=Exit.ENVIRONMENT,
+        )
 
 
 @dataclass(frozen=True)
@@ -83,7 +95,7 @@ def measure(
 def check(tuned: Measure, rounds: int, samples: int) -> list[LinkMeasurement]:
     """Measurements as `tuned` gives them, once every median is within 10 % of what is requested.
 
-    Raises RackspanError (exit code 4): a machine that cannot hold the delays must not give numbers.
+    Raises DelaysNotHeld (exit code 4): a machine that cannot hold the delays must not give numbers.
     """
     best = tuned()
     for _ in range(_MORE_TRIES):
@@ -93,11 +105,8 @@ def check(tuned: Measure, rounds: int, samples: int) -> list[LinkMeasurement]:
         best = tuned()
     wrong = [str(s) for s in best if s.off > TOLERANCE]
     if wrong:
-        raise environment_error(
-            "the delays between racks are not what was requested",
-            observed=f"{', '.join(wrong)} at best in {rounds} rounds of {samples} samples, {_MORE_TRIES + 1} times",
-            do="give the machine less other work, or request longer delays",
-        )
+        tries = f"{rounds} rounds of {samples} samples, {_MORE_TRIES + 1} times"
+        raise DelaysNotHeld(f"{', '.join(wrong)} at best in {tries}")
     return best
 
 

@@ -10,10 +10,16 @@ import pytest
 import yaml
 from typer.testing import CliRunner
 
+from harness.benchmark import workload
 from harness.cli import report
 from harness.cli.app import app
 from harness.cli.report import Analysis
+from harness.cli.run import compare
+from harness.cluster import cluster_folders
 from harness.common.errors import Exit, RackspanError
+from harness.common.progress import Progress
+from harness.network import link_measurement
+from harness.network.netns_support import attempt
 from harness.run_folder import run_folder
 from harness.tests.commands import rackspan
 
@@ -194,3 +200,23 @@ def test_an_impossible_benchmark_is_refused_before_a_cluster_starts(
     done = rackspan("bench", *arguments, home=tmp_path)
     assert done.returncode == code and error in done.stderr
     assert not (tmp_path / "clusters").exists()
+
+
+@pytest.mark.cluster
+@pytest.mark.variant
+def test_the_main_job_pauses_a_follower_where_delays_are_not_held(
+    home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """No machine holds a round trip of a microsecond."""
+    if skip_reason := attempt().skip_reason:
+        pytest.skip(f"this machine cannot have networks: {skip_reason}")
+    monkeypatch.setattr(link_measurement, "_MORE_TRIES", 0)
+    paused = SMALL | {"oracle": False, "blocks": {"rounds": 1, "seconds": 1, "settle": 0.5, "warmup": 1}}
+    far = paused | {"name": "far", "cluster": SMALL["cluster"] | {"backend": "netns", "links": {"default": "0.001ms"}}}
+    notes: list[str] = []
+    progress = Progress()
+    monkeypatch.setattr(progress, "note", notes.append)
+    run = compare(tmp_path / "runs", lambda reason: workload.checked(paused if reason else far, "a test"), progress)
+    assert run.name.endswith("-bench-small") and not cluster_folders.remains()
+    assert notes[0].startswith("no rack can be far here (the delays between racks are not what was requested: a-b ")
+    assert notes[0].endswith("): the comparison pauses a follower")
