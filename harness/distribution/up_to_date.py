@@ -7,6 +7,7 @@ import json
 import os
 import shutil
 from collections.abc import Iterable, Iterator
+from contextlib import suppress
 from pathlib import Path
 
 from harness.common.atomic_files import write_aside
@@ -17,6 +18,7 @@ ARTIFACTS = "build/artifacts.json"  # files from outside, which Gradle has verif
 MARK = "build/up-to-date.json"
 _NO_INPUTS = {
     "work",
+    "work.new",
     "bases",
     "test",
     "tests",
@@ -30,7 +32,8 @@ def inputs(root: Path) -> str:
     """Digest of everything that the distributions and the load client are made of, the compiler's place included."""
     found = hashlib.sha256(repr((os.environ.get("JAVA_HOME"), _real(shutil.which("javac")))).encode())
     for file in _files(root, INPUTS):
-        found.update(f"{file.relative_to(root)}\0".encode() + hashlib.sha256(file.read_bytes()).digest())
+        with suppress(FileNotFoundError):  # another program's temporary file
+            found.update(f"{file.relative_to(root)}\0".encode() + hashlib.sha256(file.read_bytes()).digest())
     return found.hexdigest()
 
 

@@ -76,6 +76,20 @@ def test_what_is_up_to_date_is_not_built_again(built: list[str], tmp_path: Path)
     assert len(built) == 1
 
 
+def test_a_work_tree_that_is_being_made_is_no_input(built: list[str], tmp_path: Path) -> None:
+    (tmp_path / "kafka-patch" / "work.new").mkdir()
+    (tmp_path / "kafka-patch" / "work.new" / "A.java").touch()
+    build.build(Progress())
+    assert len(built) == 1
+
+
+def test_a_file_that_is_listed_and_gone_is_no_input(built: list[str], tmp_path: Path) -> None:
+    """A link to nothing, as editors leave, is read as a file is that another program has just renamed."""
+    (tmp_path / SOURCE).with_name(".#A.java").symlink_to("nowhere")
+    build.build(Progress())
+    assert len(built) == 1
+
+
 @pytest.mark.parametrize("changed", ["gradle/versions.gradle", SOURCE, "build/dist/a.jar"])
 def test_a_changed_source_or_output_is_built_again(built: list[str], tmp_path: Path, changed: str) -> None:
     (tmp_path / changed).write_text("changed")
