@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Callable
 from pathlib import Path
 from typing import Annotated, Any, Literal
 
@@ -34,30 +33,26 @@ TRIAL_RATE = 30.0
 SHORT_ROUNDS, SHORT_SECONDS, SHORT_WARMUP = 6, 4.0, 15.0
 
 
-def comparison(no_networks: str) -> Workload:
-    """The comparison of acks=min.insync.replicas with acks=all: with one rack far away or, where networks of namespaces
-    cannot be had for the reason given, with a follower that is paused.
-    """
-    if no_networks:
-        short = workload.load(PAUSED_FOLLOWER)
-        return short.changed(rounds=SHORT_ROUNDS, seconds=SHORT_SECONDS, warmup=SHORT_WARMUP)
-    return workload.load(FAR_RACK)
+def comparisons() -> tuple[Workload, Workload]:
+    """acks=min.insync.replicas beside acks=all: with one rack far away, and with a follower that is paused."""
+    paused = workload.load(PAUSED_FOLLOWER).changed(rounds=SHORT_ROUNDS, seconds=SHORT_SECONDS, warmup=SHORT_WARMUP)
+    return workload.load(FAR_RACK), paused
 
 
-def compare(runs: Path, chosen: Callable[[str], Workload], progress: Progress) -> Path:
-    """Runs the workload with a far rack, and returns the run folder. A machine without networks, or one that does not
-    hold their delays, runs the other one: `chosen` gives them as `comparison` does. Raises RackspanError.
+def compare(runs: Path, far: Workload, paused: Workload, progress: Progress) -> Path:
+    """Runs `far` and returns the run folder. A machine without networks, or one that does not hold their delays, runs
+    `paused`. Raises RackspanError.
     """
     from harness.benchmark.run import run_bench  # here, as every command would wait for what it imports
 
     reason = attempt().skip_reason
     if not reason:
         try:
-            return run_bench(runs, chosen(""), progress=progress)
+            return run_bench(runs, far, progress=progress)
         except DelaysNotHeld as e:
             reason = e.brief
     progress.note(f"no rack can be far here ({reason}): the comparison pauses a follower")
-    return run_bench(runs, chosen(reason), progress=progress)
+    return run_bench(runs, paused, progress=progress)
 
 
 def run(
@@ -78,10 +73,11 @@ def run(
     """Build, run the outage plan and the latency comparison on real clusters, and write the report."""
     from harness.benchmark.outage import Stretches, run_outage  # as in `compare`
 
-    def chosen(no_networks: str) -> Workload:
-        compared = comparison(no_networks).changed(rounds=rounds, seconds=block, warmup=warmup)
+    def with_options(given: Workload) -> Workload:
+        compared = given.changed(rounds=rounds, seconds=block, warmup=warmup)
         return compared.model_copy(update={"cluster": compared.cluster.model_copy(update={"jvm": jvm})})
 
+    far, paused = map(with_options, comparisons())
     progress = ConsoleProgress()
     install([*BUILD, NETWORKS], progress)
     build(progress)
@@ -91,7 +87,7 @@ def run(
     stretches = None if block is None else Stretches(*[block] * 4)
     runs = [
         run_outage(report.runs_folder(), stretches=stretches, progress=progress, **trial),
-        compare(report.runs_folder(), chosen, progress),
+        compare(report.runs_folder(), far, paused, progress),
     ]
     page = report.write(runs, to or project_root() / "build" / "report", progress)
     reported = json.loads(page.with_name("report.json").read_text(encoding="utf-8"))

@@ -17,11 +17,11 @@ from harness.cli.report import Analysis
 from harness.cli.run import compare
 from harness.cluster import cluster_folders
 from harness.common.errors import Exit, RackspanError
-from harness.common.progress import Progress
 from harness.network import link_measurement
 from harness.network.netns_support import attempt
 from harness.run_folder import run_folder
 from harness.tests.commands import rackspan
+from harness.tests.notes import Notes
 
 SMALL: dict[str, Any] = {
     "name": "small",
@@ -213,10 +213,9 @@ def test_the_main_job_pauses_a_follower_where_delays_are_not_held(
     monkeypatch.setattr(link_measurement, "_MORE_TRIES", 0)
     paused = SMALL | {"oracle": False, "blocks": {"rounds": 1, "seconds": 1, "settle": 0.5, "warmup": 1}}
     far = paused | {"name": "far", "cluster": SMALL["cluster"] | {"backend": "netns", "links": {"default": "0.001ms"}}}
-    notes: list[str] = []
-    progress = Progress()
-    monkeypatch.setattr(progress, "note", notes.append)
-    run = compare(tmp_path / "runs", lambda reason: workload.checked(paused if reason else far, "a test"), progress)
+    progress = Notes()
+    run = compare(tmp_path / "runs", workload.checked(far, "a test"), workload.checked(paused, "a test"), progress)
+    notes = progress.notes
     assert run.name.endswith("-bench-small") and not cluster_folders.remains()
     assert notes[0].startswith("no rack can be far here (the delays between racks are not what was requested: a-b ")
     assert notes[0].endswith("): the comparison pauses a follower")

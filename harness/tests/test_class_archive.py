@@ -9,9 +9,9 @@ import pytest
 from harness.backends.local import MARKER, LocalHost
 from harness.cluster import class_archive
 from harness.common.paths import locked
-from harness.common.progress import Progress
 from harness.distribution.locate import Distribution
 from harness.hosts.host import ProcessState
+from harness.tests.notes import Notes
 
 
 @pytest.fixture(autouse=True)
@@ -29,14 +29,6 @@ def test_processes_of_an_interrupted_build_of_the_archive_are_ended(tmp_path: Pa
     class_archive.clear()
     assert host.state(process) is ProcessState.GONE
     assert not folder.exists()
-
-
-class Notes(Progress):
-    def __init__(self) -> None:
-        self.notes: list[str] = []
-
-    def note(self, text: str) -> None:
-        self.notes.append(text)
 
 
 def test_nodes_start_without_the_archive_if_it_cannot_be_made(tmp_path: Path) -> None:

@@ -14,6 +14,7 @@ from harness.cli.app import app
 from harness.cli.system_packages import Need, install
 from harness.common.errors import Exit, RackspanError
 from harness.common.progress import Progress
+from harness.tests.notes import Notes
 
 APT = """#!/bin/bash
 echo "$*" >> "$APT_RECORD"
@@ -22,14 +23,6 @@ if [ "$1" = install ]; then
   for package in "${@:4}"; do printf '#!/bin/sh\\n' > "${0%/*}/$package"; /bin/chmod 755 "${0%/*}/$package"; done
 fi
 """
-
-
-class Notes(Progress):
-    def __init__(self) -> None:
-        self.notes: list[str] = []
-
-    def note(self, text: str) -> None:
-        self.notes.append(text)
 
 
 @pytest.fixture

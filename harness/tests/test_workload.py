@@ -13,7 +13,7 @@ from harness.benchmark.mode_run import producers
 from harness.benchmark.run import beyond, cluster_spec
 from harness.benchmark.validity import late, reasons, saturated
 from harness.benchmark.workload import Ramp, Workload
-from harness.cli.run import comparison
+from harness.cli.run import comparisons
 from harness.common.errors import RackspanError
 from harness.recording import awaited_sets, follower_fetches
 from harness.spec.cluster_spec import ClusterSpec
@@ -92,7 +92,7 @@ def test_replicas_are_led_in_the_requested_racks_and_span_all() -> None:
 
 
 def test_the_main_job_compares_with_a_far_rack_and_without_networks_with_a_paused_follower() -> None:
-    far, paused = comparison(""), comparison("no NFQUEUE")
+    far, paused = comparisons()
     assert far.cluster.backend == "netns" and far.fault is None
     assert paused.cluster.backend == "local" and paused.fault is not None
     assert paused.fault.seconds == paused.blocks.seconds < 5 and paused.blocks.rounds == 6
