@@ -16,14 +16,18 @@ if TYPE_CHECKING:
 
 def make(archive: Path) -> None:
     """Lets a session that has done what most sessions do write the archive as its JVM ends."""
-    from spark_analysis.session import session
+    from spark_analysis.session import INTERPRETED, INTERPRETED_BYTES, session
 
     archive.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="making-", dir=archive.parent) as folder:
         aside = Path(folder, archive.name)
-        spark = session(java_options=f"-XX:ArchiveClassesAtExit={shlex.quote(str(aside))} {class_archive.QUIET}")
+        options = f"-XX:ArchiveClassesAtExit={shlex.quote(str(aside))} {class_archive.QUIET}"
+        spark = session(input_bytes=INTERPRETED_BYTES, java_options=options)
         try:
-            _use(spark, Path(folder, "table"))
+            _use(spark, Path(folder, "compiled"))
+            for name, value in INTERPRETED.items():
+                spark.conf.set(name, value)
+            _use(spark, Path(folder, "interpreted"))
         finally:
             gateway = spark.sparkContext._gateway
             assert gateway is not None
@@ -41,15 +45,18 @@ def _use(spark: SparkSession, parquet: Path) -> None:
     from pyspark.sql import Window
     from pyspark.sql import functions as F
 
+    from spark_analysis.input.local_frames import local_frame
+
     spark.range(100).selectExpr("id", "id % 3 as part", "cast(id as string) as name").write.parquet(str(parquet))
-    table = spark.read.parquet(str(parquet)).coalesce(1).cache()
+    table = spark.read.parquet(str(parquet))
     last = F.lag("id").over(Window.partitionBy("part").orderBy("id"))
     steps = table.withColumn("step", F.col("id") - last).where("step is not null")
-    steps.groupBy("part").agg(F.count("*"), F.max("step"), F.countDistinct("name")).orderBy("part").collect()
-    other = spark.createDataFrame([(1, "a")], "part long, label string")
+    steps.groupBy("part").agg(F.count("*"), F.max("step"), F.countDistinct("name")).orderBy("part").toArrow()
+    other = local_frame(spark, [(1, "a")], "part long, label string")
     table.join(F.broadcast(other), "part", "left_semi").unionByName(table).distinct().collect()
     table.join(steps.withColumnRenamed("name", "other"), ["id", "part"], "left").orderBy("id").limit(5).collect()
-    table.agg(F.percentile_approx("id", 0.5), F.min("name")).collect()
+    table.agg(F.percentile("id", 0.5), F.collect_set("name"), F.max_by("name", "id")).collect()
+    table.select("name", F.explode(F.sequence("part", "id"))).rollup("name", "col").count().toArrow()
 
 
 def main() -> int:

@@ -1,10 +1,11 @@
-"""Parts of the document from run folders: what the cache holds is reused, what is new is computed, run by run."""
+"""Parts of the document from run folders: what the cache holds is reused, what is new is computed."""
 
 from __future__ import annotations
 
+import importlib
 from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
-from functools import cached_property
 from typing import Any
 
 from pyspark.sql import SparkSession
@@ -17,9 +18,13 @@ from spark_analysis.input.folders import Folder, read_folders
 from spark_analysis.locations import Location, copy_file
 from spark_analysis.progress import timed
 from spark_analysis.report import document
+from spark_analysis.report.benchmark.raw import BENCH
 from spark_analysis.report.files import plain, write_page
 from spark_analysis.report.run_part import part_of
 from spark_analysis.session import session
+
+# The driver plans the queries of one run while the executors compute those of another.
+RUNS_AT_A_TIME = 2
 
 
 @dataclass(frozen=True)
@@ -31,56 +36,61 @@ class Done:
     work: dict[str, Any]
 
 
-class _Spark:
-    """A session that starts when it is first used: its start takes longer than all else when nothing is new."""
-
-    def __init__(
-        self, master: str | None, input_bytes: int, places: Sequence[Location], report: Callable[[str], None]
-    ) -> None:
-        self._requested, self._places, self._report_step = (master, input_bytes), places, report
-
-    @cached_property
-    def session(self) -> SparkSession:
-        self._report_step("starting Spark")
-        return session(*self._requested, places=self._places)
-
-
 def analyse(paths: Sequence[Location], cache: Cache, master: str | None, report: Callable[[str], None]) -> Done:
     """Reads, reuses or computes every folder; one that does not fit is named and skipped."""
     folders, skipped = read_folders(paths)
     for error in skipped:
         report(f"skipped: {error}")
-    known = {folder.id: cache.find(folder) for folder in folders}
-    fresh = [folder for folder in folders if known[folder.id] is None]
-    spark = _Spark(master, sum(folder.bytes for folder in fresh), [*paths, cache.root], report)
-    entries, computed = [], []
-    for folder in folders:
-        entry = known[folder.id]
-        if entry is None:
-            started = spark.session
-            try:
-                entry = _compute(started, folder, cache, report)
-            except AnalysisError as e:
-                skipped.append(e)
-                report(f"skipped: {e}")
-                continue
-            computed.append(folder)
-        entries.append(entry)
+    known = {folder.id: entry for folder in folders if (entry := cache.find(folder))}
+    fresh = [folder for folder in folders if folder.id not in known]
+    computed: dict[str, Entry] = {}
+    if fresh:  # the start of Spark takes longer than all else when nothing is new
+        report("starting Spark")
+        computed, failed = _compute(_start(fresh, master, [*paths, cache.root]), fresh, cache, report)
+        skipped += failed
     work = {
-        "computed": [folder.id for folder in computed],
-        "reused": [folder.id for folder in folders if known[folder.id] is not None],
-        "acks_read": sum(folder.rows["acks"] for folder in computed),
+        "computed": list(computed),
+        "reused": list(known),
+        "acks_read": sum(folder.rows["acks"] for folder in fresh if folder.id in computed),
     }
-    return Done(entries, skipped, work)
+    entries = known | computed
+    return Done([entries[folder.id] for folder in folders if folder.id in entries], skipped, work)
 
 
-def _compute(spark: SparkSession, folder: Folder, cache: Cache, report: Callable[[str], None]) -> Entry:
-    report(f"computing {folder.id}")
-    part = part_of(spark, folder)
-    try:
+def _start(folders: Sequence[Folder], master: str | None, places: Sequence[Location]) -> SparkSession:
+    """A session for these folders. Python waits while the JVM starts, and loads what a benchmark needs meanwhile."""
+    with ThreadPoolExecutor(1) as beside:
+        if any(folder.manifest["kind"] == BENCH for folder in folders):
+            beside.submit(importlib.import_module, "scipy.stats")
+        return session(master, sum(folder.bytes for folder in folders), places=places)
+
+
+def _compute(
+    spark: SparkSession, folders: Sequence[Folder], cache: Cache, report: Callable[[str], None]
+) -> tuple[dict[str, Entry], list[AnalysisError]]:
+    """Entries by run id, and the errors of the other folders, both in the order given."""
+
+    def entry_of(folder: Folder) -> Entry:
+        report(f"computing {folder.id}")
+        part = part_of(spark, folder)
         return cache.keep(folder, plain(part.data), part.tables, part.raw)
+
+    entries, failed = {}, []
+    pool = ThreadPoolExecutor(RUNS_AT_A_TIME)
+    try:
+        for folder, entry in [(folder, pool.submit(entry_of, folder)) for folder in folders]:
+            try:
+                entries[folder.id] = entry.result()
+            except AnalysisError as e:
+                failed.append(e)
+                report(f"skipped: {e}")
+    except KeyboardInterrupt:
+        pool.shutdown(wait=False, cancel_futures=True)
+        spark.stop()  # or the threads go on with their next queries
+        raise
     finally:
-        spark.catalog.clearCache()
+        pool.shutdown(cancel_futures=True)
+    return entries, failed
 
 
 def write_tables(entries: Sequence[Entry], out: Location) -> int:

@@ -12,6 +12,7 @@ def timed() -> Callable[[str], None]:
     started = time.monotonic()
 
     def report(text: str) -> None:
-        print(f"[{time.monotonic() - started:5.1f} s] {text}", file=sys.stderr, flush=True)
+        # One write, so that the lines of two threads do not mix.
+        print(f"[{time.monotonic() - started:5.1f} s] {text}\n", end="", file=sys.stderr, flush=True)
 
     return report

@@ -13,8 +13,10 @@ from spark_analysis import class_archive
 from spark_analysis.errors import ENVIRONMENT, AnalysisError
 from spark_analysis.locations import Location, endpoint, in_object_store
 
-# Below this much Parquet on one machine, compiling code for a query takes longer than running it.
+# Below this much Parquet on one machine, a session has ended before the JVM's optimising compiler pays.
 SMALL_BYTES = 64 << 20
+# Below this much, some 10,000 records, generating code for a query takes longer than interpreting it.
+INTERPRETED_BYTES = 64 << 10
 # Below this much one task has its result before the shuffle that feeds a second one is through.
 SINGLE_TASK_BYTES = 4 << 20
 # Of Parquet, several times as much in memory: the rows that a task sorts shall fit into a small heap.
@@ -29,9 +31,8 @@ _JAVA_OPTIONS = "spark.driver.extraJavaOptions"
 SMALL = {
     _JAVA_OPTIONS: "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m",
     "spark.sql.adaptive.enabled": "false",
-    "spark.sql.codegen.wholeStage": "false",
-    "spark.sql.codegen.factoryMode": "NO_CODEGEN",
 }
+INTERPRETED = {"spark.sql.codegen.wholeStage": "false", "spark.sql.codegen.factoryMode": "NO_CODEGEN"}
 
 
 def session(
@@ -55,20 +56,27 @@ def session(
         if master.startswith("local"):
             for name in _ADDRESSES:
                 os.environ.setdefault(name, "127.0.0.1")
-            settings = _LOCAL | _tasks(input_bytes)
-            if input_bytes < SMALL_BYTES:
-                more = class_archive.java_options() if java_options is None else java_options
-                settings |= SMALL | {_JAVA_OPTIONS: f"{SMALL[_JAVA_OPTIONS]} {more}"}
-            for name, value in settings.items():
+            for name, value in local_settings(input_bytes, java_options).items():
                 builder = builder.config(name, value)
     spark = (
         builder.config("spark.ui.enabled", "false")
         .config("spark.ui.showConsoleProgress", "false")
+        # It sends the line of Python to the JVM with every expression: half of all calls between the two.
+        .config("spark.python.sql.dataFrameDebugging.enabled", "false")
         .config("spark.sql.session.timeZone", "UTC")
         .getOrCreate()
     )
     spark.sparkContext.setLogLevel("ERROR")
     return spark
+
+
+def local_settings(input_bytes: int, java_options: str | None = None) -> dict[str, str]:
+    """Settings of a session on this machine for so many bytes of Parquet; `java_options` as for `session`."""
+    settings = _LOCAL | _tasks(input_bytes)
+    if input_bytes < SMALL_BYTES:
+        more = class_archive.java_options() if java_options is None else java_options
+        settings |= SMALL | {_JAVA_OPTIONS: f"{SMALL[_JAVA_OPTIONS]} {more}"}
+    return settings | INTERPRETED if input_bytes < INTERPRETED_BYTES else settings
 
 
 def _tasks(input_bytes: int) -> dict[str, str]:

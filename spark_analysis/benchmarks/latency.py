@@ -156,7 +156,7 @@ def main(argv: list[str] | None = None) -> int:
     try:
         for records in (int(r) for r in options.records):
             folder = read_folder(make(base / f"made-{records}", records, counted=options.counts))
-            # One session for all, set up for the largest: a session for small input does not compile its queries.
+            # One session for all, set up for the largest: the settings of a session depend on the size of its input.
             spark = session(options.master, int(max(options.records) * BYTES_A_RECORD))
             spark.range(1).count()
             begin = time.monotonic()

@@ -12,6 +12,7 @@ from pyspark.sql.types import ArrayType, DoubleType, IntegerType, LongType, Stri
 from spark_analysis.input import spark_schemas
 from spark_analysis.input.blocks import finished_blocks
 from spark_analysis.input.folders import NEEDED, Folder, check_table, parts, read_folder
+from spark_analysis.input.local_frames import local_frame
 from spark_analysis.locations import Location
 
 BLOCKS = StructType(
@@ -83,7 +84,7 @@ def blocks(spark: SparkSession, runs: list[Run]) -> DataFrame:
 
     ``part`` names a part of a block, such as before or during a fault; empty where there are none.
     """
-    return spark.createDataFrame([row for run in runs for row in finished_blocks(run.id, run.events)], BLOCKS)
+    return local_frame(spark, [row for run in runs for row in finished_blocks(run.id, run.events)], BLOCKS)
 
 
 def read_table(spark: SparkSession, path: Location, name: str) -> DataFrame:
@@ -96,4 +97,4 @@ def _frame(spark: SparkSession, path: Location, name: str) -> DataFrame:
     """The table as Spark reads it. The schema is given, not inferred: the footers were checked before."""
     want = spark_schemas.table(name)
     files = [str(file) for file in parts(path, name)]
-    return spark.read.schema(want).parquet(*files) if files else spark.createDataFrame([], want)
+    return spark.read.schema(want).parquet(*files) if files else local_frame(spark, [], want)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from typing import Any
 
@@ -34,17 +35,25 @@ def raw_of(run: Run, manifest: dict[str, Any]) -> tuple[OutageRaw, Mapping[str, 
     ).collect()[0]
     drawn = period(run.events, bounds["first"], bounds["last"])
     order = ("producer", "bucket", "outcome", "cause")
-    kept, tables = durability(run, bounds["topics"])
+    # A query is planned in the thread that asks for it, and a small one takes longer to plan than to run.
+    with ThreadPoolExecutor(1) as beside:
+        read_back = beside.submit(durability, run, bounds["topics"])
+        fates = collected(outage.fates(run.acks, drawn.origin_ns, drawn.bucket_ns), *order)
+        over_time = collected(outage.latency_over_time(run.acks, drawn.origin_ns, drawn.bucket_ns), "bucket")
+        silences = collected(outage.longest_silence(run.acks), "producer").to_pylist()
+        answers = rows(outage.answers_between(run.acks, [int(m["t_ns"]) for m in drawn.line.marks]))
+        racks = _racks(run, bounds["topics"], drawn.origin_ns)
+    kept, tables = read_back.result()
     raw = OutageRaw(
         manifest=manifest,
         events=run.events,
         first_ns=bounds["first"],
         last_ns=bounds["last"],
-        fates=collected(outage.fates(run.acks, drawn.origin_ns, drawn.bucket_ns), *order),
-        over_time=collected(outage.latency_over_time(run.acks, drawn.origin_ns, drawn.bucket_ns), "bucket"),
-        silences=collected(outage.longest_silence(run.acks), "producer").to_pylist(),
-        answers=rows(outage.answers_between(run.acks, [int(m["t_ns"]) for m in drawn.line.marks])),
-        racks=_racks(run, bounds["topics"], drawn.origin_ns),
+        fates=fates,
+        over_time=over_time,
+        silences=silences,
+        answers=answers,
+        racks=racks,
         durability=kept,
     )
     return raw, tables

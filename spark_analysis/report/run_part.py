@@ -39,8 +39,6 @@ def part_of(spark: SparkSession, folder: Folder) -> RunPart:
             do="make the run again; its logs may show why nothing was sent",
         )
     run = open_run(spark, folder)
-    if folder.rows["acks"] <= from_records.EXACT_UP_TO:
-        run.acks.cache()
     try:
         raw: Raw | OutageRaw
         more: Mapping[str, DataFrame | pa.Table] = {}
@@ -51,7 +49,7 @@ def part_of(spark: SparkSession, folder: Folder) -> RunPart:
             raw, more = outage_records.raw_of(run, manifest)
         made = document.part(raw)
         return RunPart(made.data, {**made.tables, **more}, raw)
-    except (Py4JJavaError, PySparkException) as e:
+    except (Py4JJavaError, PySparkException, pa.ArrowException, OverflowError) as e:
         raise AnalysisError(
             f"{folder.path} could not be computed",
             observed=_cause(e),
@@ -63,8 +61,6 @@ def part_of(spark: SparkSession, folder: Folder) -> RunPart:
             observed=f"no {e} in its manifest or events",
             do="read it with the release that made it, or make the run again",
         ) from e
-    finally:
-        run.acks.unpersist()
 
 
 def _cause(e: Exception) -> str:

@@ -18,7 +18,7 @@ import pyspark
 import pytest
 
 from spark_analysis.locations import Location, copy_files, location
-from spark_analysis.session import SMALL, object_store_settings
+from spark_analysis.session import INTERPRETED, SMALL, object_store_settings
 from spark_analysis.tests.generated import outage_run
 
 BIN = Path(pyspark.__file__).parent / "bin"
@@ -27,6 +27,7 @@ PATIENCE_S = 300
 QUICK = SMALL["spark.driver.extraJavaOptions"]  # for JVMs that live shortly
 FEW = {
     **SMALL,
+    **INTERPRETED,
     "spark.executor.extraJavaOptions": QUICK,
     "spark.default.parallelism": "2",
     "spark.sql.shuffle.partitions": "2",

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 import shutil
+import signal
 import subprocess
 import sys
+import threading
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +22,8 @@ from spark_analysis.input.folders import Folder, read_folder
 from spark_analysis.input.kept_counts import RunCounts
 from spark_analysis.report import run_part
 from spark_analysis.tests.generated import MS, SECOND, ack, folder, outage_run
+
+PATIENCE_S = 120
 
 
 def small(path: Path, records: int, **changes: Any) -> Path:
@@ -56,6 +60,36 @@ def test_a_new_folder_is_the_only_one_read(
     again = report(out, *runs)
     assert again["work"] == {"computed": [], "reused": ["a"], "acks_read": 0} and again["runs"] == made["runs"]
     assert len(pq.read_table(out / "tables/outcomes")) == 1, "tables of a run that was not requested are gone"
+
+
+def test_two_runs_are_computed_at_a_time_and_keep_their_order(
+    spark: SparkSession, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    third_began = threading.Event()
+
+    def part_of(spark: SparkSession, folder: Folder) -> Any:
+        if folder.id == "a":
+            assert third_began.wait(PATIENCE_S), "no other run was computed meanwhile"
+        elif folder.id == "c":
+            third_began.set()
+        return run_part.part_of(spark, folder)
+
+    monkeypatch.setattr(pipeline, "part_of", part_of)
+    made = report(tmp_path / "out", small(tmp_path / "a", 3), small(tmp_path / "empty", 0), small(tmp_path / "c", 5))
+    assert [run["run_id"] for run in made["runs"]] == made["work"]["computed"] == ["a", "c"]
+    assert made["work"]["acks_read"] == 8 and len(made["skipped"]) == 1
+
+
+def test_an_interrupted_report_computes_no_run_to_its_end(tmp_path: Path) -> None:
+    runs = [str(small(tmp_path / name, 3)) for name in "abc"]
+    command = [sys.executable, "-m", "spark_analysis", "report", *runs, "--out", str(tmp_path / "out")]
+    with subprocess.Popen(command, cwd=Path(__file__).parents[2], stderr=subprocess.PIPE, text=True) as process:
+        assert process.stderr is not None
+        assert any("computing b" in line for line in process.stderr)
+        process.send_signal(signal.SIGINT)
+        rest = process.stderr.read()
+    assert process.returncode and "computing c" not in rest
+    assert not list(tmp_path.glob("out/cache/*/entry.json")) and not (tmp_path / "out/report.html").exists()
 
 
 def test_an_outage_is_computed_in_few_jobs(spark: SparkSession, tmp_path: Path) -> None:

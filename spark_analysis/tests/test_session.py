@@ -1,4 +1,4 @@
-"""The session starts on machines that lack what larger ones have."""
+"""The session starts on machines that lack what larger ones have, with settings by the size of its input."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ import sys
 from pathlib import Path
 
 import pytest
+
+from spark_analysis.session import INTERPRETED, local_settings
 
 # A host name of its own that no file and no server knows.
 _APART = ["unshare", "--user", "--map-root-user", "--uts", sys.executable, "-c"]
@@ -29,3 +31,12 @@ def test_a_machine_whose_name_cannot_be_resolved_has_a_local_session() -> None:
         check=False,
     )
     assert (done.returncode, done.stdout.strip()) == (0, "3"), done.stderr[-3000:]
+
+
+@pytest.mark.parametrize(
+    ("size", "interpreted", "quick_jvm"), [(10_000, True, True), (500_000, False, True), (64 << 20, False, False)]
+)
+def test_only_the_smallest_input_is_interpreted(size: int, interpreted: bool, quick_jvm: bool) -> None:
+    settings = local_settings(size)
+    assert (INTERPRETED.items() <= settings.items()) == interpreted
+    assert ("TieredStopAtLevel=1" in settings.get("spark.driver.extraJavaOptions", "")) == quick_jvm

@@ -15,6 +15,7 @@ from spark_analysis.errors import AnalysisError
 from spark_analysis.input.blocks import finished_blocks
 from spark_analysis.input.clocks import producer_clocks
 from spark_analysis.input.ingest import Run, blocks, read_table
+from spark_analysis.input.local_frames import local_frame
 from spark_analysis.report import times
 from spark_analysis.report.benchmark.blocks import FAULT
 from spark_analysis.report.benchmark.raw import AROUND_BUCKET_NS, Raw, kept_events
@@ -49,11 +50,9 @@ def raw_of(spark: SparkSession, run: Run, manifest: dict[str, Any]) -> Raw:
             observed=f"{blocks_noted} block events, state {run.manifest['state']}",
             do="make the run again and let it finish",
         )
-    windows = blocks(spark, [run]).cache()
+    windows = blocks(spark, [run])
     inside = latency.in_blocks(run.acks, windows)
     exact = run.folder.rows["acks"] <= EXACT_UP_TO
-    if exact:
-        inside = inside.cache()
     kept = histograms.of(run.folder.path)
     if kept is None:
         latencies, lags = _record_counts(run, known, inside, exact=exact)
@@ -110,13 +109,14 @@ def _ideal(spark: SparkSession, run: Run, inside: DataFrame, spec: dict[str, Any
     """Counts of records before any fault beside their ideal quorum, of the modes that wait for a follower."""
     answered = inside.where(latency.is_acknowledged() & (F.col("offset") >= 0) & (F.col("part") == "quiet"))
     quiet = answered.select(*_OF_IDEAL)
-    racks = spark.createDataFrame(
+    racks = local_frame(
+        spark,
         [(int(broker), rack) for broker, rack in run.manifest["spec"]["broker_racks"].items()],
         "broker int, rack string",
     )
     waiting = [mode for mode in spec["modes"] if waits(mode["acks"])]
     needed = [_needed(mode, spec) for mode in waiting]
-    needs = spark.createDataFrame(needed, "role string, m int, k int, with_set boolean")
+    needs = local_frame(spark, needed, "role string, m int, k int, with_set boolean")
     followers = spec["topic"]["replication"] - 1
     beside = quiet.join(oracle.arrivals(quiet, run.fetches, racks), on=["run", "producer", "seq"], how="inner")
     beside = beside.join(F.broadcast(needs), on="role", how="inner")
@@ -144,7 +144,7 @@ def _awaited(spark: SparkSession, events: Sequence[dict[str, Any]]) -> DataFrame
         for now, then in pairwise([*noted, {}])
     ]
     schema = "topic string, partition int, leader int, members array<int>, from_ns long, until_ns long"
-    return spark.createDataFrame(known, schema)
+    return local_frame(spark, known, schema)
 
 
 def _is_same_place(now: dict[str, Any], then: dict[str, Any]) -> bool:
@@ -165,5 +165,5 @@ def _around(
         if b["part"] == FAULT
     ]
     schema = "run string, producer string, pair int, role string, from_ns long, until_ns long, origin_ns long"
-    found = benchmark.around(run.acks, spark.createDataFrame(chosen, schema), AROUND_BUCKET_NS)
+    found = benchmark.around(run.acks, local_frame(spark, chosen, schema), AROUND_BUCKET_NS)
     return rows(found.drop("run").orderBy("pair", "role", "bucket"))
