@@ -1,4 +1,5 @@
 """ducktape, with the tests of one cluster spec as neighbours, so that they share a cluster; its own order is by name.
+A test that was interrupted has no second attempt.
 
 python -m harness.ducktape_support.ducktape_main ARGUMENTS OF DUCKTAPE
 """
@@ -11,7 +12,7 @@ import textwrap
 from typing import Any
 
 from ducktape.command_line import main as ducktape
-from ducktape.tests import runner
+from ducktape.tests import runner, runner_client
 from ducktape.tests.scheduler import TestScheduler
 
 from harness.ducktape_support.reuse import is_last
@@ -23,6 +24,14 @@ class BySpec(TestScheduler):  # type: ignore[misc]  # ducktape has no types
     def _sort_test_context_list(self) -> None:
         super()._sort_test_context_list()
         self._test_context_list.sort(key=lambda test: turn(test.function, test.cls))
+
+
+class Interruptible(runner_client.RunnerClient):  # type: ignore[misc]  # ducktape has no types
+    """A test's process that ends when it is terminated; ducktape's own takes that for a failure and tries again."""
+
+    def _sigterm_handler(self, signum: int, frame: Any) -> None:
+        self.deflake_num = 1
+        super()._sigterm_handler(signum, frame)
 
 
 def turn(function: Any, cls: Any) -> tuple[str, bool]:
@@ -48,4 +57,5 @@ def requested_spec(*code: Any) -> str:
 
 if __name__ == "__main__":
     runner.TestScheduler = BySpec
+    runner_client.RunnerClient = Interruptible
     ducktape.main()

@@ -114,6 +114,7 @@ def test_too_many_racks_are_refused() -> None:
 
 
 @pytest.mark.variant
+@pytest.mark.timeout(1800)
 def test_a_rack_outage_on_containers(engine: Any, tmp_path: Path) -> None:
     """Runs a test of the outage plan, unchanged."""
     command = [sys.executable, "-m", "harness.ducktape_support.session", "--results", str(tmp_path / "results")]

@@ -6,9 +6,11 @@ import json
 import logging
 import os
 import pickle
+import signal
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -24,10 +26,12 @@ from harness.backends.local import LocalHost
 from harness.common.errors import Exit, RackspanError
 from harness.common.paths import project_root
 from harness.common.process_tree import children
+from harness.common.wait import wait_for
 from harness.ducktape_support.host_account import HostAccount
 from harness.ducktape_support.rack_cluster import RackCluster, nodes_by_type
 from harness.ducktape_support.session import SessionResult, read_report, run_suite
 from harness.ducktape_support.suites import CLIENT_TESTS, chosen_tests, include
+from harness.tests.limits import STUCK
 
 
 @pytest.fixture
@@ -172,13 +176,19 @@ class Uses(Test):
 """
 
 
-def test_the_folder_of_a_program_goes_with_its_test(tmp_path: Path) -> None:
+@pytest.fixture
+def place() -> Iterator[Path]:
+    """A package for tests inside the project, where ducktape can import them."""
     (project_root() / "results").mkdir(exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix="uses", dir=project_root() / "results") as place:
-        (Path(place) / "__init__.py").touch()
-        (Path(place) / "uses_test.py").write_text(USES_A_FOLDER)
-        session = run_suite([place], tmp_path)
-        folder = Path((Path(place) / "folder").read_text())
+    with tempfile.TemporaryDirectory(prefix="made", dir=project_root() / "results") as folder:
+        (Path(folder) / "__init__.py").touch()
+        yield Path(folder)
+
+
+def test_the_folder_of_a_program_goes_with_its_test(place: Path, tmp_path: Path) -> None:
+    (place / "uses_test.py").write_text(USES_A_FOLDER)
+    session = run_suite([place], tmp_path)
+    folder = Path((place / "folder").read_text())
     assert session.code is Exit.OK, session.lines()
     assert list(session.folder.glob("**/program.log")), "what the program printed is collected"
     assert not folder.exists()
@@ -199,14 +209,11 @@ class Lucky(Test):
 """
 
 
-def test_a_second_attempt_is_reported_apart(tmp_path: Path) -> None:
-    (project_root() / "results").mkdir(exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix="lucky", dir=project_root() / "results") as place:
-        (Path(place) / "__init__.py").touch()
-        (Path(place) / "lucky_test.py").write_text(SECOND_TIME_LUCKY)
-        once = run_suite([place], tmp_path / "once")
-        (Path(place) / "mark").unlink()
-        twice = run_suite([place], tmp_path / "twice", attempts=2)
+def test_a_second_attempt_is_reported_apart(place: Path, tmp_path: Path) -> None:
+    (place / "lucky_test.py").write_text(SECOND_TIME_LUCKY)
+    once = run_suite([place], tmp_path / "once")
+    (place / "mark").unlink()
+    twice = run_suite([place], tmp_path / "twice", attempts=2)
     assert (once.code, [o.status for o in once.outcomes]) == (Exit.FAILED, ["FAIL"])
     assert (twice.code, [o.status for o in twice.outcomes]) == (Exit.OK, ["FLAKY"])
     assert (once.folder / "report.txt").is_file() and not list(once.folder.glob("*.html")), "its page is blank offline"
@@ -214,6 +221,42 @@ def test_a_second_attempt_is_reported_apart(tmp_path: Path) -> None:
     assert lines[0].startswith("FLAKY ") and "test_passes_the_second_time" in lines[0]
     assert lines[1] == "  AssertionError('no mark yet')"
     assert lines[-1].startswith("1 passed, 0 failed, 1 of them at the second attempt; ")
+
+
+WAITS_AT_FIRST = """
+import os
+import signal
+import time
+from pathlib import Path
+
+from ducktape.tests.test import Test
+
+from harness.common.process_tree import end_with_parent
+
+
+class Waits(Test):
+    def test_waits(self):
+        end_with_parent(signal.SIGTERM)
+        first = Path(__file__).with_name("first")
+        if first.exists():
+            first.with_name("second").touch()
+        else:
+            first.symlink_to(f"/proc/{os.getpid()}")
+            time.sleep(600)
+"""
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
+def test_an_interrupted_test_has_no_second_attempt(place: Path, tmp_path: Path, number: signal.Signals) -> None:
+    (place / "waits_test.py").write_text(WAITS_AT_FIRST)
+    command = [sys.executable, "-m", "harness.ducktape_support.session", "--results", str(tmp_path), "--attempts", "2"]
+    with subprocess.Popen([*command, str(place)], cwd=project_root()) as session:
+        try:
+            wait_for("the first attempt", (place / "first").exists, STUCK)
+        finally:
+            session.send_signal(number)
+    wait_for("the process of the test to end", lambda: not (place / "first" / "cwd").exists(), STUCK)
+    assert not (place / "second").exists()
 
 
 @pytest.mark.parametrize(
