@@ -18,7 +18,7 @@ from spark_analysis.report.collected import collected, rows
 from spark_analysis.report.durability import durability
 from spark_analysis.report.outage_raw import OutageRaw, period
 from spark_analysis.transforms import outage
-from spark_analysis.transforms.clock import odd_times, on_the_clock_of_the_run
+from spark_analysis.transforms.clock import on_the_clock_of_the_run, spans
 
 
 def raw_of(run: Run, manifest: dict[str, Any]) -> tuple[OutageRaw, Mapping[str, DataFrame | pa.Table]]:
@@ -26,29 +26,28 @@ def raw_of(run: Run, manifest: dict[str, Any]) -> tuple[OutageRaw, Mapping[str, 
     AnalysisError if its times cannot be trusted.
     """
     own, clock = producer_clocks(run.events).own, run.manifest["clock"]
-    times.evaluate(run.folder.path, rows(odd_times(run.acks)), clock, own)
-    run = replace(run, acks=on_the_clock_of_the_run(run.acks, clock["epoch_ns"] - clock["mono_ns"], own))
-    bounds = run.acks.agg(
-        F.min("due_ns").alias("first"),
-        F.greatest(F.max("due_ns"), F.max("done_ns")).alias("last"),
-        F.collect_set("topic").alias("topics"),
-    ).collect()[0]
-    drawn = period(run.events, bounds["first"], bounds["last"])
+    ahead_ns = clock["epoch_ns"] - clock["mono_ns"]
+    producers = rows(spans(run.acks, ahead_ns, own))
+    times.evaluate(run.folder.path, producers, clock, own)
+    run = replace(run, acks=on_the_clock_of_the_run(run.acks, ahead_ns, own))
+    first_ns, last_ns = min(p["first_ns"] for p in producers), max(p["last_ns"] for p in producers)
+    topics = sorted({topic for p in producers for topic in p["topics"]})
+    drawn = period(run.events, first_ns, last_ns)
     order = ("producer", "bucket", "outcome", "cause")
     # A query is planned in the thread that asks for it, and a small one takes longer to plan than to run.
     with ThreadPoolExecutor(1) as beside:
-        read_back = beside.submit(durability, run, bounds["topics"])
+        read_back = beside.submit(durability, run, topics)
         fates = collected(outage.fates(run.acks, drawn.origin_ns, drawn.bucket_ns), *order)
         over_time = collected(outage.latency_over_time(run.acks, drawn.origin_ns, drawn.bucket_ns), "bucket")
         silences = collected(outage.longest_silence(run.acks), "producer").to_pylist()
         answers = rows(outage.answers_between(run.acks, [int(m["t_ns"]) for m in drawn.line.marks]))
-        racks = _racks(run, bounds["topics"], drawn.origin_ns)
+        racks = _racks(run, topics, drawn.origin_ns)
     kept, tables = read_back.result()
     raw = OutageRaw(
         manifest=manifest,
         events=run.events,
-        first_ns=bounds["first"],
-        last_ns=bounds["last"],
+        first_ns=first_ns,
+        last_ns=last_ns,
         fates=fates,
         over_time=over_time,
         silences=silences,

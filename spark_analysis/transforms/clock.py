@@ -28,12 +28,6 @@ def clock_observed() -> list[Column]:
     return [column.alias(name) for column, name in zip(observed, CLOCK_OBSERVED, strict=True)]
 
 
-def odd_times(acks: DataFrame) -> DataFrame:
-    """CLOCK_OBSERVED of each producer."""
-    times = acks.select("producer", early().alias("early"), shift().alias("shift"))
-    return times.groupBy("producer").agg(*clock_observed())
-
-
 def mono(name: str) -> Column:
     """A time of a record on the monotonic clock (ns). A client reads the wall clock once: its times differ by the same
     number from those of its monotonic clock.
@@ -51,3 +45,16 @@ def on_the_clock_of_the_run(acks: DataFrame, ahead_ns: int, producers: Collectio
         for name in ("due_ns", "sent_ns", "done_ns")
     }
     return acks.select(*(moved[name].alias(name) if name in moved else F.col(name) for name in acks.columns))
+
+
+def spans(acks: DataFrame, ahead_ns: int, producers: Collection[str]) -> DataFrame:
+    """Of each producer: CLOCK_OBSERVED, its topics, and first_ns and last_ns, its first due time and its last due time
+    or answer as `on_the_clock_of_the_run` gives them.
+    """
+    moved = on_the_clock_of_the_run(acks.withColumns({"early": early(), "shift": shift()}), ahead_ns, producers)
+    return moved.groupBy("producer").agg(
+        *clock_observed(),
+        F.collect_set("topic").alias("topics"),
+        F.min("due_ns").alias("first_ns"),
+        F.greatest(F.max("due_ns"), F.max("done_ns")).alias("last_ns"),
+    )
