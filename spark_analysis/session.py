@@ -61,7 +61,7 @@ def session(
     spark = (
         builder.config("spark.ui.enabled", "false")
         .config("spark.ui.showConsoleProgress", "false")
-        # It sends the line of Python to the JVM with every expression: half of all calls between the two.
+        # Or PySpark sends the line of its caller to the JVM with every expression, in several calls.
         .config("spark.python.sql.dataFrameDebugging.enabled", "false")
         .config("spark.sql.session.timeZone", "UTC")
         .getOrCreate()
