@@ -86,7 +86,7 @@ def _compute(
                 report(f"skipped: {e}")
     except KeyboardInterrupt:
         pool.shutdown(wait=False, cancel_futures=True)
-        spark.stop()  # or the threads go on with their next queries
+        spark.stop()  # or the threads continue with their next queries
         raise
     finally:
         pool.shutdown(cancel_futures=True)
