@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -14,6 +15,7 @@ from harness.admin.topics import Topics
 from harness.backends import docker
 from harness.cluster import cluster_folders, lifecycle
 from harness.cluster.kafka_cluster import KafkaCluster
+from harness.common.paths import project_root
 from harness.common.process_tree import end_on_signals
 from harness.load.resident import ResidentClient, resident_client
 from harness.network.bridges import settle
@@ -107,3 +109,12 @@ def engine(docker_engine: engines.Engine) -> Iterator[Any]:
 def small(name: str, racks: str = "a:1", controllers: int = 1, **more: object) -> ClusterSpec:
     """A spec of few nodes of the stock distribution."""
     return parse({"name": name, "distribution": "stock", "racks": racks, "controllers": controllers, **more})
+
+
+@pytest.fixture
+def suite_folder() -> Iterator[Path]:
+    """A package for tests inside the project, where ducktape can import them."""
+    (project_root() / "results").mkdir(exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix="made", dir=project_root() / "results") as folder:
+        (Path(folder) / "__init__.py").touch()
+        yield Path(folder)

@@ -9,8 +9,6 @@ import pickle
 import signal
 import subprocess
 import sys
-import tempfile
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -176,19 +174,10 @@ class Uses(Test):
 """
 
 
-@pytest.fixture
-def place() -> Iterator[Path]:
-    """A package for tests inside the project, where ducktape can import them."""
-    (project_root() / "results").mkdir(exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix="made", dir=project_root() / "results") as folder:
-        (Path(folder) / "__init__.py").touch()
-        yield Path(folder)
-
-
-def test_the_folder_of_a_program_goes_with_its_test(place: Path, tmp_path: Path) -> None:
-    (place / "uses_test.py").write_text(USES_A_FOLDER)
-    session = run_suite([place], tmp_path)
-    folder = Path((place / "folder").read_text())
+def test_the_folder_of_a_program_goes_with_its_test(suite_folder: Path, tmp_path: Path) -> None:
+    (suite_folder / "uses_test.py").write_text(USES_A_FOLDER)
+    session = run_suite([suite_folder], tmp_path)
+    folder = Path((suite_folder / "folder").read_text())
     assert session.code is Exit.OK, session.lines()
     assert list(session.folder.glob("**/program.log")), "what the program printed is collected"
     assert not folder.exists()
@@ -209,11 +198,11 @@ class Lucky(Test):
 """
 
 
-def test_a_second_attempt_is_reported_apart(place: Path, tmp_path: Path) -> None:
-    (place / "lucky_test.py").write_text(SECOND_TIME_LUCKY)
-    once = run_suite([place], tmp_path / "once")
-    (place / "mark").unlink()
-    twice = run_suite([place], tmp_path / "twice", attempts=2)
+def test_a_second_attempt_is_reported_apart(suite_folder: Path, tmp_path: Path) -> None:
+    (suite_folder / "lucky_test.py").write_text(SECOND_TIME_LUCKY)
+    once = run_suite([suite_folder], tmp_path / "once")
+    (suite_folder / "mark").unlink()
+    twice = run_suite([suite_folder], tmp_path / "twice", attempts=2)
     assert (once.code, [o.status for o in once.outcomes]) == (Exit.FAILED, ["FAIL"])
     assert (twice.code, [o.status for o in twice.outcomes]) == (Exit.OK, ["FLAKY"])
     assert (once.folder / "report.txt").is_file() and not list(once.folder.glob("*.html")), "its page is blank offline"
@@ -247,16 +236,16 @@ class Waits(Test):
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
-def test_an_interrupted_test_has_no_second_attempt(place: Path, tmp_path: Path, number: signal.Signals) -> None:
-    (place / "waits_test.py").write_text(WAITS_AT_FIRST)
+def test_an_interrupted_test_has_no_second_attempt(suite_folder: Path, tmp_path: Path, number: signal.Signals) -> None:
+    (suite_folder / "waits_test.py").write_text(WAITS_AT_FIRST)
     command = [sys.executable, "-m", "harness.ducktape_support.session", "--results", str(tmp_path), "--attempts", "2"]
-    with subprocess.Popen([*command, str(place)], cwd=project_root()) as session:
+    with subprocess.Popen([*command, str(suite_folder)], cwd=project_root()) as session:
         try:
-            wait_for("the first attempt", (place / "first").exists, STUCK)
+            wait_for("the first attempt", (suite_folder / "first").exists, STUCK)
         finally:
             session.send_signal(number)
-    wait_for("the process of the test to end", lambda: not (place / "first" / "cwd").exists(), STUCK)
-    assert not (place / "second").exists()
+    wait_for("the process of the test to end", lambda: not (suite_folder / "first" / "cwd").exists(), STUCK)
+    assert not (suite_folder / "second").exists()
 
 
 @pytest.mark.parametrize(

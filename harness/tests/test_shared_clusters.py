@@ -7,8 +7,6 @@ import os
 import signal
 import subprocess
 import sys
-import tempfile
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -87,13 +85,11 @@ class Waiting(Test):
 
 
 @pytest.fixture
-def suite() -> Iterator[Path]:
-    """A file of tests inside the project, where ducktape can import it."""
-    (project_root() / "results").mkdir(exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix="sharing", dir=project_root() / "results") as place:
-        (Path(place) / "__init__.py").touch()
-        (Path(place) / "sharing_test.py").write_text(TESTS)
-        yield Path(place) / "sharing_test.py"
+def suite(suite_folder: Path) -> Path:
+    """A file of tests that ducktape can import."""
+    file = suite_folder / "sharing_test.py"
+    file.write_text(TESTS)
+    return file
 
 
 @pytest.mark.cluster
