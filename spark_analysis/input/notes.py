@@ -10,6 +10,7 @@ from typing import Annotated, Any
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
 Int = Annotated[int, Field(ge=-(1 << 63), lt=1 << 63)]
+Int32 = Annotated[int, Field(ge=-(1 << 31), lt=1 << 31)]
 
 
 class _Read(BaseModel):
@@ -104,6 +105,26 @@ class _Lost(_Read):
     logs: list[_Cut]
 
 
+class _Block(_Read):
+    producer: str
+    mode: str
+    role: str
+    block: Int32
+    pair: Int32
+    part: str = ""
+    cpu_busy: float | None = None
+    steal: float | None = None
+    cpu_own: float | None = None
+    rtt_off: float | None = None
+    brokers_cpu_s: float | None = None
+    isr: Int32 | None = None
+    stalls: Int32 | None = None
+    swaps: Int32 | None = None
+    acked: Int | None = None
+    invalid: list[str] | None = None
+    saturated: str | None = None
+
+
 class _Event(_Read):
     t_ns: Int
     mono_ns: Int
@@ -160,6 +181,8 @@ def manifest_problems(manifest: Any) -> str:
 
 def _of(row: dict[str, Any]) -> type[_Read]:
     """The model of the data of an event."""
+    if (row["kind"], row["name"]) == ("phase", "block"):
+        return _Block
     if row["kind"] != "note":
         return _Lost if "logs" in row["data"] else _Read
     if row["name"] == "producer" and "anchor_mono_ns" in row["data"]:

@@ -148,16 +148,14 @@ def test_a_clock_that_went_back_is_refused(
         part_of(spark, read_folder(path))
 
 
-@pytest.mark.parametrize(("name", "value"), [("isr", "three"), ("acked", 1 << 70)])
-def test_a_block_with_a_value_of_another_type_is_refused(
-    spark: SparkSession, tmp_path: Path, name: str, value: Any
-) -> None:
+@pytest.mark.parametrize(("name", "value"), [("isr", "three"), ("acked", 1 << 70), ("invalid", "late"), ("pair", None)])
+def test_a_block_with_a_value_of_another_type_is_refused(tmp_path: Path, name: str, value: Any) -> None:
     file = bench_run(tmp_path / "run", rounds=1) / "events.jsonl"
     events = [json.loads(line) for line in file.read_text().splitlines()]
     next(e for e in events if (e["name"], e["state"]) == ("block", "end"))["data"][name] = value
     file.write_text("".join(json.dumps(event) + "\n" for event in events))
-    with pytest.raises(AnalysisError, match="could not be computed"):
-        part_of(spark, read_folder(file.parent))
+    with pytest.raises(AnalysisError, match=f"is not as the contract says\n  observed: data.{name}: "):
+        read_folder(file.parent)
 
 
 def test_pictures_show_every_mode_by_name(equal_racks: dict[str, Any]) -> None:
