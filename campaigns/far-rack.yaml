@@ -19,5 +19,5 @@ modes:
   - {name: minisr, role: candidate, acks: min.insync.replicas, label: acks=min.insync.replicas}
   - {name: all, role: baseline, acks: all, label: acks=all}
   - {name: all-again, role: control, acks: all, label: acks=all once more}
-# On slow processors the JIT compiler saturated the first two rounds after 15 s.
-blocks: {rounds: 6, seconds: 8, settle: 1, warmup: 15, warmup_in_turns: 45}
+# On slow processors the JIT compiler saturated the first two rounds after 15 s. A p99 needs 10,000 records of a mode.
+blocks: {rounds: 6, seconds: 8.3, settle: 0.5, warmup: 15, warmup_in_turns: 45}

@@ -101,6 +101,12 @@ def test_the_main_job_compares_with_a_far_rack_and_without_networks_with_a_pause
         assert (roles["candidate"], roles["baseline"], roles["control"]) == ("min.insync.replicas", "all", "all")
 
 
+def test_the_main_job_measures_enough_records_for_the_p99_of_its_first_screen() -> None:
+    """The analysis gives a percentile with 100 records above it."""
+    for compared in comparisons():
+        assert compared.blocks.rounds * compared.blocks.seconds * compared.load.rate * 0.01 > 100, compared.name
+
+
 def test_two_racks_puts_replicas_on_all_brokers_and_names_its_variants() -> None:
     w = workload.load("two-racks")
     nodes = plan(w.cluster).brokers
