@@ -14,7 +14,7 @@ from harness.benchmark.workload import Workload
 from harness.cli import report, test_stages
 from harness.cli.options import BlockOption, ReportFolderOption, ResultsOption, RoundsOption, WarmupOption
 from harness.cli.output import ConsoleProgress, err, out
-from harness.cli.stage_list import PLAN, system_tests
+from harness.cli.stage_list import plan_stages
 from harness.cli.system_packages import BUILD, NETWORKS, install
 from harness.cli.test import report_failures, results_folder
 from harness.common.errors import Exit
@@ -29,7 +29,7 @@ FAR_RACK, PAUSED_FOLLOWER = "far-rack", "paused-follower"
 # Of the outage of a trial run: as many nodes and records as its page needs.
 TRIAL = {"name": "outage", "racks": "a:2,b:2,c:1", "controllers": 1}
 TRIAL_RATE = 30.0
-# As many rounds as a verdict needs, which take about as long as those of FAR_RACK.
+# As many rounds as a verdict needs, and as many records as a p99 needs.
 SHORT_ROUNDS, SHORT_SECONDS, SHORT_WARMUP = 6, 4.0, 15.0
 
 
@@ -82,7 +82,7 @@ def run(
     install([*BUILD, NETWORKS], progress)
     build(progress)
     folder = (results or results_folder()).resolve()
-    plan = test_stages.total(test_stages.run([system_tests("outage plan", [PLAN], folder)], folder / "logs", progress))
+    plan = test_stages.total(test_stages.run(plan_stages(folder), folder / "logs", progress, extra=1))
     trial: dict[str, Any] = {"spec": parse(TRIAL), "rate": TRIAL_RATE} if jvm == "quick" else {}
     stretches = None if block is None else Stretches(*[block] * 4)
     runs = [

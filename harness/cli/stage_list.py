@@ -21,6 +21,8 @@ from harness.network.netns_support import attempt
 
 # The six tests of the proposal's plan, which `rackspan run` runs.
 PLAN = "system_tests/suites/plan.yml"
+# It starts three clusters, and takes about as long as the other five tests together.
+_BESIDE_STOCK = "default_test.py"
 SYSTEM_TESTS = "system tests"  # those that a user names
 ACKS_TESTS = "acks system tests"
 RACK_TESTS = "rack system tests"
@@ -230,6 +232,17 @@ def beside_the_plan(name: str) -> list[str]:
     planned = chosen_tests([PLAN])
     files = sorted(p.relative_to(root) for p in (root / "system_tests").rglob("*_test.py") if p not in planned)
     return [str(file) for file in files if (file.parts[1] in RACK_FOLDERS) == (name == RACK_TESTS)]
+
+
+def plan_stages(folder: Path) -> list[Stage]:
+    """The tests of the plan as two sessions: on fast processors one alone leaves half of their time idle."""
+    files = chosen_tests([PLAN])
+    outages = [str(file) for file in files if file.name != _BESIDE_STOCK]
+    default = [str(file) for file in files if file.name == _BESIDE_STOCK]
+    return [
+        system_tests("outage plan with racks", outages, folder / "racks"),
+        system_tests("outage plan beside stock", default, folder / "default"),
+    ]
 
 
 def system_tests(name: str, suites: list[str], folder: Path) -> Stage:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import sys
 from dataclasses import replace
+from itertools import chain
 from pathlib import Path
 
 import pytest
@@ -15,11 +16,11 @@ from harness.cli.app import app
 from harness.cli.stage_list import (
     ACKS_TESTS,
     LONG_TESTS,
-    PLAN,
     RACK_TESTS,
     ListedStage,
     all_stages,
     beside_the_plan,
+    plan_stages,
     select,
     skipped_without_full,
 )
@@ -87,10 +88,9 @@ def test_every_folder_of_tests_is_in_a_stage() -> None:
 def test_every_system_test_is_run_once_by_the_main_job_or_beside_it() -> None:
     root = project_root()
     beside = [path for name in (ACKS_TESTS, RACK_TESTS) for path in beside_the_plan(name)]
-    planned = [line.strip("- \n") for line in (root / PLAN).open() if line.startswith("  - ")]
-    together = [(root / path).resolve() for path in beside]
-    together += [(root / "system_tests/suites" / path).resolve() for path in planned]
-    assert len(planned) == 6
+    sessions = [[word for word in stage.command if word.endswith("_test.py")] for stage in plan_stages(Path("results"))]
+    together = [(root / path).resolve() for path in chain(beside, *sessions)]
+    assert [len(files) for files in sessions] == [5, 1]
     assert sorted(together) == sorted((root / "system_tests").rglob("*_test.py"))
 
 
