@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from pathlib import Path
+from typing import Any
 
 import pyarrow as pa
 import pyarrow.parquet as pq
@@ -43,15 +44,16 @@ def test_another_schema_version_is_refused(spark: SparkSession, tmp_path: Path) 
 
 def test_events_of_schema_version_2_get_their_present_names(tmp_path: Path) -> None:
     link = {"racks": "a-b", "asked_ms": 2.0}
+    block: dict[str, Any] = {"block": 0, "pair": 0, "producer": "p", "mode": "m", "role": "candidate"}
     older = [
-        event(0, "phase", "block", "end", block=0, void=["busy"]),
+        event(0, "phase", "block", "end", **block, void=["busy"]),
         event(1, "fault", "unplugged a1", "begin", nodes=["a1"], asked=["controller"]),
         event(2, "note", "links", "point", links=[link]),
         event(3, "note", "unplugged", "point"),
     ]
     events = read_folder(folder(tmp_path / "x", schema_version=2, events=older)).events
     assert [e["name"] for e in events] == ["block", "disconnected a1", "links", "unplugged"]
-    assert events[0]["data"] == {"block": 0, "invalid": ["busy"]}
+    assert events[0]["data"] == {**block, "invalid": ["busy"]}
     assert events[1]["data"] == {"nodes": ["a1"], "requested": ["controller"]}
     assert events[2]["data"] == {"links": [{"racks": "a-b", "requested_ms": 2.0}]}
     present = read_folder(folder(tmp_path / "y", events=older)).events
