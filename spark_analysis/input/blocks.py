@@ -31,7 +31,6 @@ def finished_blocks(run: str, events: Sequence[dict[str, Any]]) -> list[dict[str
             begun[key] = at_ns
         elif key in begun:
             data |= {"begin_mono_ns": begun.pop(key), "end_mono_ns": at_ns}
-            # Older runs lack some of the columns, none lacks these.
-            named = {name: data[name] for name in ("producer", "mode", "role", "block", "pair")}
-            rows.append({name: data.get(name) for name in COLUMNS} | named)
+            # Older runs lack some of the columns; notes.py names those that every run must have.
+            rows.append({name: data.get(name) for name in COLUMNS})
     return rows
