@@ -91,7 +91,7 @@ final class RackspanLevel {
 
     /** See {@link UnversionedCluster}. */
     boolean isUnversioned() {
-        return usages != null && UnversionedCluster.is(features.rackspanLevel(), configs.allConfigs().values().stream());
+        return usages != null && configs.isUnversioned();
     }
 
     /** The reason why an unversioned cluster cannot be raised yet, found without logging anything. */

@@ -48,8 +48,12 @@ record Invocation(Admin admin, Namespace options, Output output) {
 
     /** The values of an option that can be repeated; empty if it is absent. */
     <T> List<T> list(String option) {
+        return list(options, option);
+    }
+
+    static <T> List<T> list(Namespace options, String option) {
         List<T> values = options.getList(option);
-        return values == null ? List.of() : values;
+        return values == null ? List.of() : List.copyOf(values);
     }
 
     /** Reads the current state of the cluster, with the racks given by --controller-racks. */

@@ -106,7 +106,8 @@ final class PlacementAudit {
         boolean rejects = rule.refusal(replicas) != null;
         if (rejects) {
             add(found, Kind.CANNOT_BE_MET, topic, partition, "acks=all is always rejected: " + (view.span(replicas) < settings.minRacks()
-                ? "the replicas are in " + racks(view.span(replicas)) + " and min.insync.racks is " + settings.minRacks()
+                ? "the replicas are in " + Report.count(view.span(replicas), "rack")
+                    + " and min.insync.racks is " + settings.minRacks()
                 : "the replication factor is " + replicas.size() + " and min.insync.replicas is " + settings.minReplicas()));
         }
         List<Integer> unregistered = replicas.stream().filter(replica -> view.rackOf(replica) == null).sorted().toList();
@@ -115,7 +116,8 @@ final class PlacementAudit {
         }
         if (missingRacks(topic, replicas) > 0) {
             add(found, Kind.TOO_FEW_RACKS, topic, partition,
-                "the replicas are in " + racks(view.span(replicas)) + " instead of " + Math.max(minRacks, settings.minRacks()));
+                "the replicas are in " + Report.count(view.span(replicas), "rack")
+                    + " instead of " + Math.max(minRacks, settings.minRacks()));
         }
         if (!rejects) {
             view.racksOf(replicas).forEach(rack -> addForRack(found, topic, partition, rule, rack));
@@ -164,10 +166,6 @@ final class PlacementAudit {
         own.remove(Degrade.NAME);
         own.put(LevelSettings.MIN_RACKS, String.valueOf(view.declaredMinRacks(topic)));
         return new Topic(topic.name(), own, topic.partitions());
-    }
-
-    private static String racks(int count) {
-        return count + (count == 1 ? " rack" : " racks");
     }
 
     private static void add(List<Finding> found, Kind kind, Topic topic, Partition partition, String text) {

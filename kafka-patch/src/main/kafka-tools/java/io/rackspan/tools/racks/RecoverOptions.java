@@ -38,7 +38,8 @@ record RecoverOptions(String connection, List<String> topics, List<Integer> part
         String connection = "--bootstrap-server " + Shell.quote(arguments.getString("bootstrap_server"))
             + (config == null ? "" : " --command-config " + Shell.quote(config));
         boolean dryRun = arguments.getBoolean("dry_run");
-        RecoverOptions options = new RecoverOptions(connection, list(arguments, "topic"), list(arguments, "partition"),
+        RecoverOptions options = new RecoverOptions(connection,
+            Invocation.list(arguments, "topic"), Invocation.list(arguments, "partition"),
             arguments.getBoolean("verbose"), dryRun || arguments.getBoolean("elect"), dryRun,
             arguments.getBoolean("accept_data_loss"), arguments.getBoolean("allow_empty_disk"));
         if (options.topics.isEmpty() && !options.partitions.isEmpty()) {
@@ -48,11 +49,6 @@ record RecoverOptions(String connection, List<String> topics, List<Integer> part
             throw new UsageException("--accept-data-loss and --allow-empty-disk need --elect or --dry-run.");
         }
         return options;
-    }
-
-    private static <T> List<T> list(Namespace arguments, String name) {
-        List<T> values = arguments.getList(name);
-        return values == null ? List.of() : List.copyOf(values);
     }
 
     /** True if elections are requested from the controller. */
