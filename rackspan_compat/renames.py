@@ -2,6 +2,13 @@
 
 # Old module -> current module, which provides every name that NAMES does not list.
 MODULES: dict[str, str] = {
+    "harness.benchmark.cold_start": "harness.experiments.cold_start",
+    "harness.benchmark.crash_recovery": "harness.experiments.crash_recovery",
+    "harness.benchmark.large_cluster": "harness.experiments.large_cluster",
+    "harness.benchmark.member_hang": "harness.experiments.member_hang",
+    "harness.benchmark.printed_table": "harness.experiments.printed_table",
+    "harness.benchmark.script_output": "harness.experiments.script_output",
+    "harness.benchmark.slow_rack": "harness.experiments.slow_rack",
     "harness.build": "harness.distribution.build",
     "harness.campaign": "harness.benchmark.campaign",
     "harness.cds": "harness.cluster.class_archive",

@@ -57,6 +57,16 @@ ELSEWHERE = {
     "./rackspan test system_tests/suites/smoke.yml": "system tests and main job; test_ducktape_support.py",
 }
 
+# The pages show the experiments at the length of their figures. These options, which override those of the page,
+# check that each command works without repeating the measurement.
+SHORTENED = {
+    ".venv/bin/python -m harness.experiments.cold_start --rounds 10": "--rounds 1",
+    ".venv/bin/python -m harness.experiments.large_cluster --rounds 5": "--rounds 1 --partitions 200",
+    ".venv/bin/python -m harness.experiments.crash_recovery --rounds 1": "--partitions 30",
+    ".venv/bin/python -m harness.experiments.member_hang --trials 12": "--trials 1",
+    ".venv/bin/python -m harness.experiments.slow_rack": "--seconds 5 --partitions 30",
+}
+
 # Commands of more than 20 s, and those that read their results: only `rackspan test --full` runs them.
 HEAVY = (
     "./rackspan soak --cycles 1 --seed 1",
@@ -75,11 +85,7 @@ HEAVY = (
     "./rackspan verify-stock --level 0 FormatterTest",
     "./rackspan check spark_analysis/tests/data/soak-cycle --out build/check",
     ".venv/bin/python -m spark_analysis.benchmarks.checker --records 1e4",
-    ".venv/bin/python -m harness.benchmark.cold_start --rounds 10",
-    ".venv/bin/python -m harness.benchmark.large_cluster --rounds 5",
-    ".venv/bin/python -m harness.benchmark.crash_recovery --rounds 1",
-    ".venv/bin/python -m harness.benchmark.member_hang --trials 12",
-    ".venv/bin/python -m harness.benchmark.slow_rack",
+    *SHORTENED,
 )
 
 SLOW = [pytest.mark.slow, pytest.mark.timeout(1800)]
@@ -234,7 +240,7 @@ def test_heavy_command(command: str, environment: dict[str, str]) -> None:
     """Once each, whichever documents show it, in the order of the list: later ones read what earlier ones leave."""
     if command in FIRST:
         _run(FIRST[command], environment)
-    _run(command, environment)
+    _run(f"{command} {SHORTENED[command]}" if command in SHORTENED else command, environment)
     if command.startswith("./rackspan soak"):
         assert list(project_root().glob("runs/*-cycle-1")), "the soak left no run of the name that the page evaluates"
 

@@ -1,6 +1,6 @@
 """Time that kafka-racks.sh takes to answer about a cluster of many partitions.
 
-    python -m harness.benchmark.large_cluster [--partitions 20000] [--rounds 5] [--json FILE]
+    python -m harness.experiments.large_cluster [--partitions 20000] [--rounds 5] [--json FILE]
 
 Three racks of two brokers have topics of 100 partitions with a replica in each rack. Each verb is run as an operator
 runs it: the script of the archive, with Kafka's own JVM flags, until it has ended. `kafka-topics.sh --describe` of the
@@ -20,11 +20,11 @@ from typing import Any
 
 from harness.admin.topics import Topics
 from harness.benchmark.calm import wait_until_calm
-from harness.benchmark.printed_table import print_table
-from harness.benchmark.script_output import SECONDS, script_output
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common import markdown
 from harness.common.process_tree import end_on_signals
+from harness.experiments.printed_table import print_table
+from harness.experiments.script_output import SECONDS, script_output
 from harness.spec.cluster_spec import ClusterSpec
 
 GOAL = 5.0  # seconds, for each verb
@@ -151,7 +151,7 @@ def run(partitions: int, rounds: int) -> list[Answer]:
 def main(arguments: Sequence[str] | None = None) -> int:
     """Measures and prints; exit codes as those of the command."""
     end_on_signals()
-    parser = argparse.ArgumentParser(prog="python -m harness.benchmark.large_cluster", description=__doc__)
+    parser = argparse.ArgumentParser(prog="python -m harness.experiments.large_cluster", description=__doc__)
     parser.add_argument("--partitions", type=int, default=20_000, metavar="COUNT")
     parser.add_argument("--rounds", type=int, default=ENOUGH, metavar="COUNT")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write each timing to this file")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from harness.benchmark.member_hang import (
+from harness.experiments.member_hang import (
     LINGER,
     MODES,
     PAUSE_S,

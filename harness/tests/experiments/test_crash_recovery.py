@@ -6,7 +6,7 @@ from datetime import datetime
 
 import pytest
 
-from harness.benchmark.crash_recovery import OURS, STOCK, Recovery, logs_loaded_at, main, summary
+from harness.experiments.crash_recovery import OURS, STOCK, Recovery, logs_loaded_at, main, summary
 
 LOG = """[2026-01-05 10:00:01,250] INFO Loaded 0 logs in 12ms (kafka.log.LogManager)
 [2026-01-05 10:03:00,000] INFO Completed load of Log(dir=topic-0-1) (2000/2000 completed) (kafka.log.LogManager)

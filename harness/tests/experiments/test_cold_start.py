@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from harness.benchmark.cold_start import Start, measure, summary
 from harness.common.errors import RackspanError
 from harness.distribution.locate import Distribution, find
+from harness.experiments.cold_start import Start, measure, summary
 
 
 def test_ratios_are_of_starts_of_the_same_round() -> None:

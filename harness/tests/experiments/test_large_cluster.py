@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from harness.benchmark.large_cluster import DESCRIBE, Answer, ask, command, fill, summary
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError
+from harness.experiments.large_cluster import DESCRIBE, Answer, ask, command, fill, summary
 
 
 def _answers(seconds: dict[str, tuple[float, ...]]) -> list[Answer]:

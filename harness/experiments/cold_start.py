@@ -1,6 +1,6 @@
 """Size of the archive and cold start of a node, beside the stock distribution of the same layout.
 
-    python -m harness.benchmark.cold_start [--rounds 10] [--json FILE]
+    python -m harness.experiments.cold_start [--rounds 10] [--json FILE]
 
 A start is that of a user who unpacked the archive: Kafka's own scripts and JVM flags, no class archive, a
 node that is broker and controller; it lasts from the script's start until the broker answers and is registered. The
@@ -25,13 +25,13 @@ from typing import Any, NoReturn
 
 import psutil
 
-from harness.benchmark.printed_table import print_table
 from harness.cluster.cluster_view import view
 from harness.common import markdown
 from harness.common.errors import RackspanError
 from harness.common.process_tree import end_on_signals
 from harness.common.wait import Pending, wait_for
 from harness.distribution.locate import Distribution, find
+from harness.experiments.printed_table import print_table
 
 VARIANTS = ("stock", "rackspan")
 SECONDS = 120.0  # for a start on a busy machine
@@ -152,7 +152,7 @@ def run(rounds: int) -> tuple[list[Start], dict[str, int]]:
 def main(arguments: Sequence[str] | None = None) -> int:
     """Measures and prints; exit codes as those of the command."""
     end_on_signals()
-    parser = argparse.ArgumentParser(prog="python -m harness.benchmark.cold_start", description=__doc__)
+    parser = argparse.ArgumentParser(prog="python -m harness.experiments.cold_start", description=__doc__)
     parser.add_argument("--rounds", type=int, default=10, metavar="COUNT")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write each start to this file")
     options = parser.parse_args(arguments)

@@ -1,6 +1,6 @@
 """Time until every partition has a leader after all brokers crashed, compared with stock Kafka.
 
-    python -m harness.benchmark.crash_recovery [--partitions 2000] [--rounds 2] [--json FILE]
+    python -m harness.experiments.crash_recovery [--partitions 2000] [--rounds 2] [--json FILE]
 
 Three racks have one broker each. Every partition has a replica in each rack and min.insync.replicas=2. On Rackspan it
 also has min.insync.racks=2 and is written as with acks=-2, so it has an electable set. All brokers are killed with
@@ -25,12 +25,12 @@ from confluent_kafka.admin import AdminClient, OffsetSpec  # type: ignore[attr-d
 
 from harness.admin.topics import Topics
 from harness.benchmark.cpu_usage import CpuTicks
-from harness.benchmark.printed_table import print_table
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common import markdown
 from harness.common.errors import RackspanError
 from harness.common.process_tree import end_on_signals
 from harness.common.wait import Pending, pause, wait_for
+from harness.experiments.printed_table import print_table
 from harness.spec.cluster_spec import ClusterSpec
 
 GOAL = 15.0  # seconds
@@ -189,7 +189,7 @@ def run(partitions: int, rounds: int) -> list[Recovery]:
 def main(arguments: Sequence[str] | None = None) -> int:
     """Measures and prints the table. Exit codes are those of the rackspan command."""
     end_on_signals()
-    parser = argparse.ArgumentParser(prog="python -m harness.benchmark.crash_recovery", description=__doc__)
+    parser = argparse.ArgumentParser(prog="python -m harness.experiments.crash_recovery", description=__doc__)
     parser.add_argument("--partitions", type=int, default=2000, metavar="COUNT")
     parser.add_argument("--rounds", type=int, default=2, metavar="COUNT")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write each recovery to this file")

@@ -1,6 +1,6 @@
 """Load of the controller while a rack slows down under a thousand electable sets.
 
-    python -m harness.benchmark.slow_rack [--partitions 1000] [--seconds 60] [--json FILE]
+    python -m harness.experiments.slow_rack [--partitions 1000] [--seconds 60] [--json FILE]
 
 Three racks of one broker, 2 ms apart, at level 2 of rackspan.version; one topic, each third of it led by one broker, is
 written with acks=min.insync.replicas. Then rack c is 80 ms away for a while. Prints for the time before, meanwhile and
@@ -29,11 +29,11 @@ from confluent_kafka import KafkaException
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]  # exported without saying so
 
 from harness.admin.topics import Topics
-from harness.benchmark.printed_table import print_table
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common import markdown
 from harness.common.process_tree import end_on_signals
 from harness.common.wait import Pending, pause, wait_for
+from harness.experiments.printed_table import print_table
 from harness.faults.network import delay
 from harness.load.command import Produce, java_command, load_jar
 from harness.load.process import LoadProcess
@@ -249,7 +249,7 @@ def summary(found: Sequence[Load], partitions: int) -> str:
 def main(arguments: Sequence[str] | None = None) -> int:
     """Measures and prints; exit codes as those of the command."""
     end_on_signals()
-    parser = argparse.ArgumentParser(prog="python -m harness.benchmark.slow_rack", description=__doc__)
+    parser = argparse.ArgumentParser(prog="python -m harness.experiments.slow_rack", description=__doc__)
     parser.add_argument("--partitions", type=int, default=1000, metavar="COUNT")
     parser.add_argument("--seconds", type=float, default=60.0, metavar="SECONDS", help="how long rack c is delayed")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write each window to this file")

@@ -1,6 +1,6 @@
 """Longest silence of a writer while a member of the electable set hangs, beside acks=all (goal P7).
 
-    python -m harness.benchmark.member_hang [--trials 12] [--linger-ms MS] [--json FILE]
+    python -m harness.experiments.member_hang [--trials 12] [--linger-ms MS] [--json FILE]
 
 Three racks of one broker at level 2 of rackspan.version; one topic is written with acks=min.insync.replicas and one
 with acks=all, both led by broker 1. In each trial the follower that is in the electable set is paused for some seconds,
@@ -25,11 +25,11 @@ from typing import Any
 
 from harness.admin.topics import Topics
 from harness.benchmark.load_clients import priority
-from harness.benchmark.printed_table import print_table
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common import markdown
 from harness.common.process_tree import end_on_signals
 from harness.common.wait import Pending, pause, wait_for
+from harness.experiments.printed_table import print_table
 from harness.load.client import LoadClient
 from harness.load.command import Produce, java_command, load_jar
 from harness.load.process import LoadProcess
@@ -214,7 +214,7 @@ def _verdict(acks: str, found: Sequence[float]) -> str:
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Measures and prints; exit codes as those of the command."""
-    parser = argparse.ArgumentParser(prog="python -m harness.benchmark.member_hang", description=__doc__)
+    parser = argparse.ArgumentParser(prog="python -m harness.experiments.member_hang", description=__doc__)
     parser.add_argument("--trials", type=int, default=ENOUGH, metavar="COUNT")
     parser.add_argument("--linger-ms", type=int, metavar="MS", help=f"{LINGER}; default: Kafka's")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write each trial to this file")

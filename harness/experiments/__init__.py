@@ -1,0 +1,1 @@
+"""One-off measurements behind the figures in docs/results/performance.md, each run with `python -m`."""
