@@ -11,10 +11,9 @@ import typer
 
 from harness.benchmark import workload
 from harness.benchmark.workload import Workload
-from harness.cli import report, test_stages
+from harness.cli import report
 from harness.cli.options import BlockOption, ReportFolderOption, ResultsOption, RoundsOption, WarmupOption
 from harness.cli.output import ConsoleProgress, err, out
-from harness.cli.stage_list import plan_stages
 from harness.cli.system_packages import BUILD, NETWORKS, install
 from harness.cli.test import report_failures, results_folder
 from harness.common.errors import Exit
@@ -24,6 +23,8 @@ from harness.distribution.build import build
 from harness.network.link_measurement import DelaysNotHeld
 from harness.network.netns_support import attempt
 from harness.spec.cluster_spec import parse
+from harness.test_runner import test_stages
+from harness.test_runner.stage_list import plan_stages
 
 FAR_RACK, PAUSED_FOLLOWER = "far-rack", "paused-follower"
 # Of the outage of a trial run: as many nodes and records as its page needs.

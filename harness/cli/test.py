@@ -10,10 +10,7 @@ from typing import Annotated
 
 import typer
 
-from harness.cli import stage_list, test_stages, test_times
 from harness.cli.output import ConsoleProgress, err, out, table
-from harness.cli.second_attempts import flaky
-from harness.cli.stage_list import ACKS_TESTS, CLEAN_ROOT, COMPILED, SYSTEM_TESTS, system_tests
 from harness.cli.system_packages import (
     BACKENDS,
     BROWSER,
@@ -31,6 +28,9 @@ from harness.common.paths import output_root
 from harness.distribution.build import archive_spark_classes, build, fetch_object_store, gradle
 from harness.ducktape_support.session import failures, read_report
 from harness.ducktape_support.suites import CLIENT_TESTS, chosen_tests, include, path_in_project
+from harness.test_runner import stage_list, test_stages, test_times
+from harness.test_runner.second_attempts import flaky
+from harness.test_runner.stage_list import ACKS_TESTS, CLEAN_ROOT, COMPILED, SYSTEM_TESTS, system_tests
 from harness.third_party_clients.prepare import prepare
 
 

@@ -21,10 +21,10 @@ from pathlib import Path
 
 from junitparser import Failure, JUnitXml, TestCase, TestSuite
 
-from harness.cli.stage_list import SHORT
 from harness.common.errors import Exit, RackspanError
 from harness.common.paths import project_root
 from harness.common.process_tree import end_on_signals
+from harness.test_runner.stage_list import SHORT
 from harness.tests.support.machine_root import MachineRoot, Ran, make_root
 
 COMMANDS = ("./rackspan test", f"./rackspan run {' '.join(SHORT)}")

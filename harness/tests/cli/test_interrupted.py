@@ -103,7 +103,7 @@ def test_a_terminated_session_of_tests_ends_its_clusters(tmp_path: Path) -> None
 
 def test_a_test_of_interrupts_passes_in_the_background(tmp_path: Path) -> None:
     """That of stages; the one of the terminal ignores signals itself. `--full` runs all so, on the empty machine."""
-    test = "harness/tests/cli/test_test_stages.py::test_an_interrupt_ends_what_runs_and_starts_nothing_more"
+    test = "harness/tests/test_runner/test_test_stages.py::test_an_interrupt_ends_what_runs_and_starts_nothing_more"
     options = ["-q", "-p", "no:cacheprovider", f"--basetemp={tmp_path / 'base'}"]
     command = [sys.executable, "-m", "pytest", *options, test]
     done = subprocess.run(

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from harness.cli.stage_list import SHORT
 from harness.common.paths import project_root
+from harness.test_runner.stage_list import SHORT
 from harness.tests.support.installed_copy import InstalledCopy, build_wheel
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(3600)]

@@ -9,7 +9,6 @@ from typing import Any, cast
 
 import pytest
 
-from harness.cli.stage_list import all_stages
 from harness.cluster.cluster_view import Partition, View
 from harness.common.errors import Exit, RackspanError
 from harness.common.wait import WaitTimeout
@@ -31,6 +30,7 @@ from harness.soak.schedule import (
     schedule,
     without_degrades,
 )
+from harness.test_runner.stage_list import all_stages
 from harness.tests.conftest import small
 from harness.tests.soak.test_soak import record
 

@@ -1,6 +1,6 @@
 """The process of a stage: runs its command, adopts what that leaves behind, and records the processor time of all.
 
-python -m harness.cli.stage_process FILE COMMAND...
+python -m harness.test_runner.stage_process FILE COMMAND...
 
 Brokers outlive the scripts that start them. Here, and not with the machine's first process, they find a new parent; so
 their time counts, and whoever ends the stage finds them.

@@ -11,13 +11,13 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
-from harness.cli.second_attempts import OPTIONS
-from harness.cli.test_stages import Stage
 from harness.common.errors import usage_error
 from harness.common.paths import project_root
 from harness.distribution.build import gradle_command
 from harness.ducktape_support.suites import chosen_tests
 from harness.network.netns_support import attempt
+from harness.test_runner.second_attempts import OPTIONS
+from harness.test_runner.test_stages import Stage
 
 # The six tests of the proposal's plan, which `rackspan run` runs.
 PLAN = "system_tests/suites/plan.yml"

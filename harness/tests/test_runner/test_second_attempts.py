@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 from junitparser import JUnitXml
 
-from harness.cli import test_counts
-from harness.cli.second_attempts import OPTIONS, flaky
 from harness.cli.test import report_failures
-from harness.cli.test_counts import Counts
 from harness.common.paths import project_root
+from harness.test_runner import test_counts
+from harness.test_runner.second_attempts import OPTIONS, flaky
+from harness.test_runner.test_counts import Counts
 from harness.tests.support.failing_once import FINAL, RETRIED
 from harness.tests.support.limits import STUCK
 

@@ -11,9 +11,11 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from harness.cli import stage_list
 from harness.cli.app import app
-from harness.cli.stage_list import (
+from harness.common.errors import RackspanError
+from harness.common.paths import project_root
+from harness.test_runner import stage_list
+from harness.test_runner.stage_list import (
     ACKS_TESTS,
     LONG_TESTS,
     RACK_TESTS,
@@ -24,9 +26,7 @@ from harness.cli.stage_list import (
     select,
     skipped_without_full,
 )
-from harness.cli.test_stages import Stage
-from harness.common.errors import RackspanError
-from harness.common.paths import project_root
+from harness.test_runner.test_stages import Stage
 
 LONG = {"tool chain and reproducible build", "other bases", "package in a clean root", "installed wheel"}
 
@@ -135,7 +135,7 @@ def test_stages_and_system_tests_are_not_chosen_together() -> None:
 
 
 def test_the_stage_of_the_empty_machine_is_there_with_its_program(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(stage_list, "EMPTY_MACHINE", "harness.tests.cli.test_stage_list")
+    monkeypatch.setattr(stage_list, "EMPTY_MACHINE", "harness.tests.test_runner.test_stage_list")
     assert "empty machine" in names(True) and "empty machine" not in names(False)
     monkeypatch.setattr(stage_list, "EMPTY_MACHINE", "harness.tests.no_such_program")
     assert "empty machine" not in names(True)

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from dataclasses import asdict
 from pathlib import Path
 
-from harness.cli.test_stages import StageResult
 from harness.common.atomic_files import write_aside
+from harness.test_runner.test_stages import StageResult
 
 NAME = "times.json"
 SLOWEST = 20

@@ -9,8 +9,8 @@ from concurrent.futures import CancelledError
 import pytest
 
 from harness.benchmark.cpu_usage import CpuTicks
-from harness.cli.stage_admission import IDLE, WINDOW_S, Admission, IdleProcessors
 from harness.common.wait import wait_for
+from harness.test_runner.stage_admission import IDLE, WINDOW_S, Admission, IdleProcessors
 
 
 class Processors:

@@ -12,13 +12,14 @@ from pathlib import Path
 
 import pytest
 
-from harness.cli import report, test_counts, test_stages, test_times
-from harness.cli.test_counts import Counts
-from harness.cli.test_stages import Stage, StageResult
+from harness.cli import report
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.common.wait import wait_for
+from harness.test_runner import test_counts, test_stages, test_times
+from harness.test_runner.test_counts import Counts
+from harness.test_runner.test_stages import Stage, StageResult
 from harness.tests.support.limits import STUCK
 
 JUNIT = '<testsuites><testsuite tests="{}" failures="{}" errors="0" skipped="{}"/></testsuites>'
@@ -114,8 +115,8 @@ def test_ctrl_c_in_a_terminal_reaches_a_stage_once(tmp_path: Path) -> None:
 def test_a_stage_ends_with_whoever_runs_it(tmp_path: Path) -> None:
     waits = f"import os, pathlib, signal; pathlib.Path('{tmp_path}/new').write_text(str(os.getpid()));"
     waits += f"os.rename('{tmp_path}/new', '{tmp_path}/pid'); signal.pause()"
-    runs = "import pathlib, sys; from harness.cli import test_stages as stages;"
-    runs += "from harness.tests.cli.test_test_stages import Reported;"
+    runs = "import pathlib, sys; from harness.test_runner import test_stages as stages;"
+    runs += "from harness.tests.test_runner.test_test_stages import Reported;"
     runs += (
         "stages.run([stages.Stage('waits', [sys.executable, '-c', sys.argv[1]])], pathlib.Path(sys.argv[2]), "
         "Reported())"

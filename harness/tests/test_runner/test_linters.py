@@ -8,9 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from harness.cli.linters import EXEMPT, LINTERS, files_to_check, main
-from harness.cli.stage_list import all_stages, select
+from harness.cli.linters import main
 from harness.common.errors import Exit
+from harness.test_runner.linters import EXEMPT, LINTERS, files_to_check
+from harness.test_runner.stage_list import all_stages, select
 
 GOOD_JAVA = """// SPDX-License-Identifier: Apache-2.0
 package io.rackspan;

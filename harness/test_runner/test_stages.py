@@ -16,14 +16,14 @@ from pathlib import Path
 
 import psutil
 
-from harness.cli import test_counts
-from harness.cli.stage_admission import Admission
-from harness.cli.test_counts import CaseTime, Counts
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 from harness.common.process_tree import end_with_parent
 from harness.common.progress import Progress, Update
 from harness.common.task_group import TaskGroup
+from harness.test_runner import test_counts
+from harness.test_runner.stage_admission import Admission
+from harness.test_runner.test_counts import CaseTime, Counts
 
 _TAIL = 60
 
@@ -84,7 +84,7 @@ class _Program:
         self.limit_reached = False
         self._teardown = stage.teardown
         self.process = subprocess.Popen(
-            [sys.executable, "-m", "harness.cli.stage_process", str(cpu), *stage.command],
+            [sys.executable, "-m", "harness.test_runner.stage_process", str(cpu), *stage.command],
             cwd=project_root(),
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
