@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
 import shutil
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -168,6 +169,19 @@ def location(text: str) -> Location:
         )
     scheme = "s3a" if url.scheme in S3 else url.scheme  # the name that Hadoop has for it
     return RemotePath(f"{scheme}://{url.netloc}", text.partition("://")[2].partition("/")[2].strip("/"))
+
+
+def spark_url(place: Location) -> str:
+    """The URL by which Spark finds a place. Without `file://`, it would look in the cluster's default file system.
+
+    Hadoop does not decode percent escapes, so the path is not encoded.
+    """
+    return f"file://{place.absolute()}" if isinstance(place, Path) else str(place)
+
+
+def spark_pattern(file: Location) -> str:
+    """The URL of a file for Spark's readers, which treat it as a glob pattern."""
+    return re.sub(r"([][{}*?\\])", r"\\\1", spark_url(file))
 
 
 def parquet(file: Location | str) -> dict[str, Any]:

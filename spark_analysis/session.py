@@ -44,7 +44,7 @@ def session(
     writes. Raises AnalysisError (exit code 4) if one is in an object store and the jars for that are not here; with
     spark-submit they are what was submitted.
     """
-    os.environ.setdefault("PYSPARK_PYTHON", sys.executable)
+    os.environ.setdefault("PYSPARK_DRIVER_PYTHON", sys.executable)
     builder = SparkSession.builder.appName("spark_analysis")
     submitted = "SPARK_ENV_LOADED" in os.environ and master is None
     if not submitted:
@@ -66,8 +66,20 @@ def session(
         .config("spark.sql.session.timeZone", "UTC")
         .getOrCreate()
     )
-    spark.sparkContext.setLogLevel("ERROR")
+    context = spark.sparkContext
+    context.setLogLevel("ERROR")
+    context.pythonExec = executor_python(str(context.master), context.getConf().get("spark.pyspark.python"))
     return spark
+
+
+def executor_python(master: str, configured: str | None) -> str:
+    """The Python of the executors: `spark.pyspark.python`, PYSPARK_PYTHON, or Spark's default.
+
+    The driver's interpreter is the default only for a local master, because other machines may not have its path.
+    """
+    return (
+        configured or os.environ.get("PYSPARK_PYTHON") or (sys.executable if master.startswith("local") else "python3")
+    )
 
 
 def local_settings(input_bytes: int, java_options: str | None = None) -> dict[str, str]:

@@ -26,7 +26,7 @@ from spark_analysis.atomic_files import new_aside, take_place
 from spark_analysis.input import programs, schemas
 from spark_analysis.input.folders import Folder
 from spark_analysis.input.kept_counts import FOLDER, Counts, folder_of, write_run
-from spark_analysis.locations import Location, below, files, sha256
+from spark_analysis.locations import Location, below, files, sha256, spark_url
 
 _FILES = 8  # of a table at most: a task each, and few to open
 
@@ -111,7 +111,7 @@ def _alone(folder: Location) -> Iterator[None]:
 
 def _write(table: DataFrame | pa.Table, where: Location) -> None:
     if isinstance(table, DataFrame):
-        table.coalesce(_FILES).write.parquet(str(where))
+        table.coalesce(_FILES).write.parquet(spark_url(where))
     else:
         where.mkdir()
         with (where / "part-0.parquet").open("wb") as file:

@@ -13,7 +13,7 @@ from spark_analysis.input import spark_schemas
 from spark_analysis.input.blocks import finished_blocks
 from spark_analysis.input.folders import NEEDED, Folder, check_table, parts, read_folder
 from spark_analysis.input.local_frames import local_frame
-from spark_analysis.locations import Location
+from spark_analysis.locations import Location, spark_pattern
 
 BLOCKS = StructType(
     [
@@ -96,5 +96,5 @@ def read_table(spark: SparkSession, path: Location, name: str) -> DataFrame:
 def _frame(spark: SparkSession, path: Location, name: str) -> DataFrame:
     """The table as Spark reads it. The schema is given, not inferred: the footers were checked before."""
     want = spark_schemas.table(name)
-    files = [str(file) for file in parts(path, name)]
+    files = [spark_pattern(file) for file in parts(path, name)]
     return spark.read.schema(want).parquet(*files) if files else local_frame(spark, [], want)

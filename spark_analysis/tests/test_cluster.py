@@ -20,10 +20,12 @@ import pytest
 from spark_analysis.locations import Location, copy_files, location
 from spark_analysis.session import INTERPRETED, SMALL, object_store_settings
 from spark_analysis.tests.generated import outage_run
+from spark_analysis.tests.test_object_store import SOAK
 
 BIN = Path(pyspark.__file__).parent / "bin"
 ROOT = Path(__file__).parents[2]
 PATIENCE_S = 300
+WORKER_PYTHON_USED = "worker-python-used"
 QUICK = SMALL["spark.driver.extraJavaOptions"]  # for JVMs that live shortly
 FEW = {
     **SMALL,
@@ -33,12 +35,11 @@ FEW = {
     "spark.sql.shuffle.partitions": "2",
 }
 _ENV = {
-    **os.environ,
+    **{name: value for name, value in os.environ.items() if name not in ("PYSPARK_PYTHON", "PYTHONPATH")},
     "SPARK_LOCAL_IP": "127.0.0.1",
     "SPARK_NO_DAEMONIZE": "1",
-    "PYSPARK_PYTHON": sys.executable,
+    "PYSPARK_DRIVER_PYTHON": sys.executable,
     "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
-    "PYTHONPATH": str(ROOT),
     "SPARK_DAEMON_MEMORY": "256m",
     "SPARK_DAEMON_JAVA_OPTS": QUICK,
     "SPARK_LAUNCHER_OPTS": QUICK,
@@ -65,10 +66,10 @@ class Daemon:
 
 
 @contextmanager
-def daemon(kind: str, *arguments: str) -> Iterator[Daemon]:
+def daemon(kind: str, *arguments: str, path: str = _ENV["PATH"]) -> Iterator[Daemon]:
     """A master or worker, ended with the block."""
     command = [str(BIN / "spark-class"), f"org.apache.spark.deploy.{kind}", "--host", "127.0.0.1", *arguments]
-    process = subprocess.Popen(command, env=_ENV, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+    process = subprocess.Popen(command, env=_ENV | {"PATH": path}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     try:
         yield Daemon(process)
     finally:
@@ -82,13 +83,23 @@ def daemon(kind: str, *arguments: str) -> Iterator[Daemon]:
 
 @pytest.fixture
 def cluster(tmp_path: Path) -> Iterator[tuple[str, list[Path]]]:
-    """The master's URL and the workers' folders."""
+    """The master's URL and the workers' folders.
+
+    The workers have a `python3` of their own, which records its use, and this project is not on their PYTHONPATH.
+    """
     work = [tmp_path / "worker-1", tmp_path / "worker-2"]
+    python = tmp_path / "bin" / "python3"
+    python.parent.mkdir()
+    python.write_text(f'#!/bin/sh\ntouch "{tmp_path / WORKER_PYTHON_USED}"\nexec "{sys.executable}" "$@"\n')
+    python.chmod(0o755)
+    path = f"{python.parent}:{_ENV['PATH']}"
     with ExitStack() as stack:
         master = stack.enter_context(daemon("master.Master", "--port", "0", "--webui-port", "0"))
         url = master.says(r"Starting Spark master at (spark://127\.0\.0\.1:\d+)")[1]
         size = ("--port", "0", "--webui-port", "0", "--cores", "1", "--memory", "600m")
-        workers = [stack.enter_context(daemon("worker.Worker", *size, "--work-dir", str(w), url)) for w in work]
+        workers = [
+            stack.enter_context(daemon("worker.Worker", *size, "--work-dir", str(w), url, path=path)) for w in work
+        ]
         for worker in workers:
             worker.says(r"Successfully registered with master")
         yield url, work
@@ -116,6 +127,26 @@ def test_two_workers_read_and_write_an_object_store(
     look_at(submitted(url, tmp_path, object_store_settings(), *arguments), out, work)
 
 
+@pytest.mark.timeout(1200)
+@pytest.mark.variant
+def test_local_folders_and_the_python_of_the_workers_are_used_with_another_default_file_system(
+    store: str, cluster: tuple[str, list[Path]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    url, work = cluster
+    for name in [name for name in os.environ if name.startswith("AWS_")]:
+        monkeypatch.setitem(_ENV, name, os.environ[name])
+    settings = object_store_settings() | {"spark.hadoop.fs.defaultFS": store}
+    outage_run(tmp_path / "my runs" / "outage")
+    out = tmp_path / "out"
+    look_at(submitted(url, tmp_path, settings, "report", "my runs/outage", "--out", str(out)), out, work)
+    assert list((out / "tables" / "lost").glob("*.parquet")), "Spark wrote its table to the default file system"
+    # Unlike the report, the checker runs Python on the executors.
+    (tmp_path / WORKER_PYTHON_USED).unlink(missing_ok=True)
+    checked = submitted(url, tmp_path, settings, "check", str(SOAK), "--out", "checked")
+    assert checked.returncode == 0, f"{checked.stdout[-2000:]}\n{checked.stderr[-4000:]}"
+    assert (tmp_path / WORKER_PYTHON_USED).exists() and (tmp_path / "checked" / "check.json").exists()
+
+
 def submitted(
     master: str, folder: Path, settings: Mapping[str, str], *arguments: str
 ) -> subprocess.CompletedProcess[str]:
@@ -123,8 +154,9 @@ def submitted(
     submit = [str(BIN / "spark-submit"), "--master", master, "--executor-memory", "512m"]
     conf = [part for name, value in {**FEW, **settings}.items() for part in ("--conf", f"{name}={value}")]
     program = [str(ROOT / "spark_analysis" / "__main__.py"), *arguments]
+    env = _ENV | {"PYTHONPATH": str(ROOT)}
     return subprocess.run(
-        [*submit, *conf, *program], env=_ENV, cwd=folder, capture_output=True, text=True, timeout=900, check=False
+        [*submit, *conf, *program], env=env, cwd=folder, capture_output=True, text=True, timeout=900, check=False
     )
 
 

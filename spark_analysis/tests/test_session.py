@@ -8,8 +8,10 @@ import sys
 from pathlib import Path
 
 import pytest
+from pyspark.sql import SparkSession
 
-from spark_analysis.session import INTERPRETED, local_settings
+from spark_analysis.locations import spark_pattern, spark_url
+from spark_analysis.session import INTERPRETED, executor_python, local_settings
 
 # A host name of its own that no file and no server knows.
 _APART = ["unshare", "--user", "--map-root-user", "--uts", sys.executable, "-c"]
@@ -31,6 +33,25 @@ def test_a_machine_whose_name_cannot_be_resolved_has_a_local_session() -> None:
         check=False,
     )
     assert (done.returncode, done.stdout.strip()) == (0, "3"), done.stderr[-3000:]
+
+
+@pytest.mark.parametrize("master", ["yarn", "k8s://https://host:6443", "spark://host:7077"])
+def test_only_local_executors_default_to_the_python_of_the_driver(master: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("PYSPARK_PYTHON", raising=False)
+    assert (executor_python(master, None), executor_python("local[2]", None)) == ("python3", sys.executable)
+    monkeypatch.setenv("PYSPARK_PYTHON", "/opt/python")
+    assert executor_python(master, None) == executor_python("local[2]", None) == "/opt/python"
+    assert executor_python(master, "./env/bin/python") == "./env/bin/python"
+
+
+def test_spark_reads_and_writes_local_paths_with_any_characters(
+    spark: SparkSession, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    place = Path("my runs [1] {a,b} 100%20 #é")
+    assert spark_url(place) == f"file://{tmp_path}/{place}"
+    spark.range(3).write.parquet(spark_url(place))
+    assert spark.read.schema("id long").parquet(*map(spark_pattern, place.glob("*.parquet"))).count() == 3
 
 
 @pytest.mark.parametrize(
