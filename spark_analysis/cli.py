@@ -9,11 +9,13 @@ import traceback
 from pathlib import Path
 from typing import Any
 
-from spark_analysis.errors import DEFECT, ENVIRONMENT, OK, AnalysisError
+from spark_analysis.errors import DEFECT, ENVIRONMENT, OK, USAGE, AnalysisError
 from spark_analysis.input import programs
 from spark_analysis.locations import Location, location
 from spark_analysis.progress import timed
 from spark_analysis.report import gate_file
+from spark_analysis.summaries import comparison, files
+from spark_analysis.summaries import page as summary_page
 
 
 def main(argv: list[str] | None = None) -> int:
@@ -23,7 +25,14 @@ def main(argv: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="python -m spark_analysis", description=__doc__)
     verbs = parser.add_subparsers(dest="verb", required=True)
     report = verbs.add_parser("report", help="write report.html, report.json, tables and counts from run folders")
-    report.add_argument("runs", nargs="+", type=location, metavar="RUN", help="run folder, a path or a URL")
+    report.add_argument(
+        "runs",
+        nargs="+",
+        type=location,
+        metavar="RUN",
+        help="run folder, a path or a URL; or a file with the output of kafka-producer-perf-test.sh or a result of the "
+        "OpenMessaging Benchmark",
+    )
     report.add_argument(
         "--out", required=True, type=location, help="folder for report.html, report.json, tables, counts"
     )
@@ -109,6 +118,8 @@ def _run(options: argparse.Namespace) -> int:
     if options.verb == "gates":
         gate_file.load(options.file)
         return OK
+    if options.verb == "report" and (summaries := files.summary_files(options.runs)):
+        return _report_summaries(summaries, options)
     required = options.gate and gate_file.load(options.gate)
     from spark_analysis.report import gates
 
@@ -127,6 +138,20 @@ def _run(options: argparse.Namespace) -> int:
     skipped = document["skipped"] if options.verb == "report" else []
     if failure := gates.missed(outcomes, page) or (_incomplete(skipped, page) if skipped else None):
         raise failure
+    return OK
+
+
+def _report_summaries(paths: list[Path], options: argparse.Namespace) -> int:
+    """Writes the report on the summaries of other tools, and prints its headline and path."""
+    if given := [f"--{name}" for name in ("gate", "master") if getattr(options, name)]:
+        raise AnalysisError(
+            f"{given[0]} cannot be used with the summaries of other tools",
+            observed=f"{len(paths)} file(s) and {' and '.join(given)}",
+            do=f"leave out {given[0]}, or pass run folders",
+            code=USAGE,
+        )
+    document = comparison.build(files.read(paths))
+    print(*document["headline"], summary_page.write(document, options.out), sep="\n")
     return OK
 
 

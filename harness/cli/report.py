@@ -10,6 +10,7 @@ import sys
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Annotated, Any
 
@@ -52,7 +53,8 @@ def report(
         list[str] | None,
         typer.Argument(
             metavar="FOLDER",
-            help="Run folders, as paths or URLs (s3a://BUCKET/FOLDER).",
+            help="Run folders, as paths or URLs (s3a://BUCKET/FOLDER). Or files to compare with the first one: the "
+            "output of kafka-producer-perf-test.sh, or JSON results of the OpenMessaging Benchmark.",
             show_default="the newest benchmark or campaign",
         ),
     ] = None,
@@ -91,12 +93,22 @@ def report(
             observed=f"{len(runs)} run folder(s) and --from-counts {from_counts}",
             do="pass either run folders or --from-counts",
         )
+    # Files are the summaries of other tools, which the analysis reads without Spark.
+    summaries = any(Path(run).is_file() for run in runs or ()) and not any(map(_is_folder, runs or ()))
+    if summaries and into:
+        raise usage_error(
+            "--into cannot be used with the summaries of other tools",
+            observed="they have no counts to save beside the document",
+            do=f"leave out --into, and copy the tables from {TABLES}",
+        )
     if gate:
         check_gates(gate)
     frame = None if into is None else frame_of(into)
     progress = ConsoleProgress()
     if from_counts:
         made = recompute(from_counts, to or output_root() / "build" / "recomputed", progress, gate)
+    elif runs and summaries:
+        made = _compare_summaries(runs, to or output_root() / "build" / "report", progress, gate)
     else:
         chosen = runs or [str(run) for run in newest(runs_folder())]
         install([JAVA], progress)
@@ -110,6 +122,10 @@ def report(
         out.print(line, markup=False)
     if made.missed:
         raise made.missed
+
+
+def _is_folder(run: str) -> bool:
+    return is_url(run) or Path(run).is_dir()
 
 
 def prepare_object_store(runs: Sequence[str], progress: Progress) -> None:
@@ -199,7 +215,7 @@ def analyse(runs: Sequence[Path | str], to: Path, progress: Progress, gate: Path
     """Runs the analysis on run folders, with a file of gates or none. Raises RackspanError with what it reported."""
 
     def failure(done: Finished) -> RackspanError:
-        return RackspanError(
+        return (done.code == Exit.USAGE and _error(done.reported, Exit.USAGE)) or RackspanError(
             "the analysis failed",
             observed="\n".join(done.reported[-20:]) or "no output",
             do="pass complete run folders",
@@ -215,17 +231,23 @@ def analyse(runs: Sequence[Path | str], to: Path, progress: Progress, gate: Path
 def recompute(counts: Path, to: Path, progress: Progress, gate: Path | None = None) -> Analysis:
     """Computes a page again from the counts beside it. Raises RackspanError for counts that cannot be read."""
 
-    def failure(done: Finished) -> RackspanError:
-        code = _code(done)
-        return _error(done.reported, code) or RackspanError(
-            f"cannot compute a report from {counts}",
-            observed="\n".join(done.reported[-20:]) or "no output",
-            do="see the lines above",
-            code=code,
-        )
-
     arguments = ["recompute", str(counts.absolute()), "--out", str(to.absolute())]
-    return _analysed(arguments, gate, progress, "report from counts", failure)
+    return _analysed(arguments, gate, progress, "report from counts", partial(_failure, str(counts)))
+
+
+def _compare_summaries(files: Sequence[str], to: Path, progress: Progress, gate: Path | None) -> Analysis:
+    arguments = ["report", *(str(Path(file).absolute()) for file in files), "--out", str(to.absolute())]
+    return _analysed(arguments, gate, progress, f"report on {len(files)} file(s)", partial(_failure, "the files"))
+
+
+def _failure(source: str, done: Finished) -> RackspanError:
+    """The analysis' own error, or else the end of its output."""
+    return _error(done.reported, _code(done)) or RackspanError(
+        f"cannot compute a report from {source}",
+        observed="\n".join(done.reported[-20:]) or "no output",
+        do="see the lines above",
+        code=_code(done),
+    )
 
 
 def _analysed(

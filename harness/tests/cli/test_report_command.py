@@ -12,6 +12,7 @@ from typer.testing import CliRunner
 from harness.cli import report
 from harness.cli.app import app
 from harness.common.errors import Exit, RackspanError
+from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.common.subprocesses import Finished
 
@@ -156,3 +157,15 @@ def test_run_folders_and_counts_together_are_refused(tmp_path: Path, monkeypatch
     error = CliRunner().invoke(app, ["report", str(tmp_path), "--from-counts", str(tmp_path)]).exception
     assert isinstance(error, RackspanError) and error.code == Exit.USAGE
     assert error.observed == f"1 run folder(s) and --from-counts {tmp_path}"
+
+
+def test_summaries_of_other_tools_are_compared_without_java(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(report, "install", lambda *given: pytest.fail("no system package is needed"))
+    monkeypatch.chdir(project_root() / "spark_analysis" / "tests" / "data" / "summaries")
+    done = CliRunner().invoke(app, ["report", "plain.txt", "metrics.txt", "--out", str(tmp_path)])
+    assert done.exit_code == 0 and "p99 latency is 841 ms in metrics.txt" in done.stdout, done.output
+    assert (tmp_path / "report.html").exists()
+    missing = CliRunner().invoke(app, ["report", "plain.txt", "typo.txt", "--out", str(tmp_path)]).exception
+    assert isinstance(missing, RackspanError) and missing.what == "cannot read typo.txt as a benchmark summary"
+    into = CliRunner().invoke(app, ["report", "plain.txt", "--into", "page.md"]).exception
+    assert isinstance(into, RackspanError) and into.code == Exit.USAGE and "summaries" in into.what

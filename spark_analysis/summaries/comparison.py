@@ -1,0 +1,112 @@
+"""The document of a report on summaries: figures side by side, and the limits of such a comparison."""
+
+from __future__ import annotations
+
+import statistics
+from collections.abc import Sequence
+from dataclasses import asdict
+from typing import Any
+
+from spark_analysis.summaries.summary import MEASURES, OPENMESSAGING, PERF_TEST, Summary, number
+
+_LIMITS = (
+    "Whether a difference is real. Each file is one run, without alternating rounds or a control, so there is no "
+    "confidence interval and no verdict. Repeat each setting to see how much it varies.",
+    "Whether acknowledged records were lost or duplicated. Neither tool compares them with the topic's contents.",
+    "The latency of failed records. Both tools leave them out, so a run with errors can look faster.",
+    "Whether the runs are alike. The files record neither acks, the cluster's settings nor the load on the machines.",
+    "Percentiles over several runs or producers. Percentiles cannot be added or averaged.",
+)
+_LIMITS_OF_TOOL = {
+    PERF_TEST: (
+        f"The full effect of a stall. {PERF_TEST} times a record from its actual send, not from its scheduled time. "
+        "With --throughput -1, its latency is mostly time spent in the producer's buffer.",
+        f"Differences below 1 ms. {PERF_TEST} measures whole milliseconds, and computes percentiles from a sample of "
+        "the records in runs of a million or more.",
+    ),
+    OPENMESSAGING: (
+        f"The full effect of a stall. The {OPENMESSAGING} reports the delay before a send separately from the publish "
+        "latency, and the percentiles of the two cannot be added.",
+        "End-to-end latency more precise than the clocks of the producers' and consumers' machines.",
+    ),
+}
+_TAILS = {"p50": 2, "p95": 20, "p99": 100, "p99.9": 1000}  # one record in so many is slower
+_ENOUGH_BEYOND = 100  # records beyond a percentile, as in the report on run folders
+_SAME_RATE = 1.1
+_COLD_START = 2.0
+
+
+def build(runs: Sequence[Summary]) -> dict[str, Any]:
+    """The document. The first run of each tool is the baseline of that tool's other runs."""
+    baselines = {run.tool: run for run in reversed(runs)}
+    pairs = [(run, baselines[run.tool]) for run in runs if run is not baselines[run.tool]]
+    compared = {run.tool for run, _ in pairs}
+    warnings = [f"{run.name}: {text}" for run in runs for text in _warnings(run)]
+    warnings += [text for run, baseline in pairs for text in _unlike(run, baseline)]
+    if len(baselines) > 1:
+        warnings.append("The two tools measure latency differently, so runs of different tools have no ratio.")
+    return {
+        "kind": "summaries",
+        "headline": [_compared(*pair) for pair in pairs] + [_alone(run) for run in runs if run.tool not in compared],
+        "warnings": warnings,
+        "cannot_show": [*_LIMITS, *(text for tool in sorted(baselines) for text in _LIMITS_OF_TOOL[tool])],
+        "summaries": [asdict(run) for run in runs],
+        "ratios": [_ratios(*pair) for pair in pairs],
+    }
+
+
+def _p99(run: Summary) -> str:
+    return f"{number(run.latency_ms['p99'])} ms" if "p99" in run.latency_ms else "unknown"
+
+
+def _alone(run: Summary) -> str:
+    return f"p99 latency is {_p99(run)} in {run.name}, at {number(run.records_per_s)} records/s."
+
+
+def _compared(run: Summary, baseline: Summary) -> str:
+    return (
+        f"p99 latency is {_p99(run)} in {run.name}, compared with {_p99(baseline)} in {baseline.name}, "
+        f"at {number(run.records_per_s)} and {number(baseline.records_per_s)} records/s."
+    )
+
+
+def _ratios(run: Summary, baseline: Summary) -> dict[str, Any]:
+    """A ratio is None if a latency is missing or 0, which means below the tool's resolution."""
+
+    def ratio(above: float | None, below: float | None) -> float | None:
+        return above / below if above and below and above < below * 1e18 else None
+
+    return {
+        "name": run.name,
+        "baseline": baseline.name,
+        "records_per_s": ratio(run.records_per_s, baseline.records_per_s),
+        "latency": {name: ratio(run.latency_ms.get(name), baseline.latency_ms.get(name)) for name in MEASURES},
+    }
+
+
+def _warnings(run: Summary) -> list[str]:
+    if not run.latency_ms:
+        return ["No latency was measured, because no record was acknowledged.", *run.warnings]
+    found = list(run.warnings)
+    if run.records and (thin := [name for name, one_in in _TAILS.items() if run.records < one_in * _ENOUGH_BEYOND]):
+        found.append(f"{run.records:,} records are too few for a stable {' or '.join(thin)}.")
+    if len(run.intervals_ms) >= 3:
+        first, later = run.intervals_ms[0], statistics.median(run.intervals_ms[1:])
+        if first > _COLD_START * later and first > later + 1:
+            found.append(
+                f"The average latency was {number(first)} ms in the first interval and typically {number(later)} ms "
+                "afterwards, so the figures probably include a warm-up."
+            )
+    return found
+
+
+def _unlike(run: Summary, baseline: Summary) -> list[str]:
+    """Reasons why the latencies of two runs were not measured under the same load."""
+    low, high = sorted((run.records_per_s, baseline.records_per_s))
+    differences = ["throughput"] if low and high > _SAME_RATE * low else []
+    for detail in ("record size, bytes", "topics", "partitions per topic", "producers per topic"):
+        if len({each.details[detail] for each in (run, baseline) if detail in each.details}) > 1:
+            differences.append(detail.removesuffix(", bytes"))
+    if not differences:
+        return []
+    return [f"{run.name} and {baseline.name} differ in {', '.join(differences)}, which also affects latency."]

@@ -1,0 +1,95 @@
+"""Reads the result file of the OpenMessaging Benchmark: one JSON object with totals and per-interval lists."""
+
+from __future__ import annotations
+
+import json
+import statistics
+from collections.abc import Mapping
+from typing import Any
+
+from spark_analysis.summaries.summary import OPENMESSAGING, Summary, number, printable, unreadable
+
+_PUBLISH, _END_TO_END = "aggregatedPublishLatency", "aggregatedEndToEndLatency"
+_SUFFIXES = {"average": "Avg", "p50": "50pct", "p95": "95pct", "p99": "99pct", "p99.9": "999pct", "maximum": "Max"}
+_DELAY = "aggregatedPublishDelayLatency99pct"  # in microseconds, unlike the latencies
+_DETAILS = {
+    "workload": "workload",
+    "driver": "driver",
+    "messageSize": "record size, bytes",
+    "topics": "topics",
+    "partitions": "partitions per topic",
+    "producersPerTopic": "producers per topic",
+    "consumersPerTopic": "consumers per subscription",
+}
+_DO = f"pass the JSON file that the {OPENMESSAGING} wrote at the end of the run"
+_LARGEST = 1e18
+
+
+def recognises(text: str) -> bool:
+    """True if the text starts like a JSON object."""
+    return text.lstrip().startswith("{")
+
+
+def read(name: str, text: str) -> Summary:
+    """The summary of the run. Raises AnalysisError that names the line or the field."""
+    try:
+        result = json.loads(text)
+    except json.JSONDecodeError as e:
+        raise unreadable(name, f"invalid JSON at line {e.lineno}, column {e.colno}: {e.msg}", _DO) from e
+    except (RecursionError, ValueError) as e:
+        raise unreadable(name, "the JSON is nested too deeply or has an oversized number", _DO) from e
+    for key in ("publishRate", f"{_PUBLISH}50pct", f"{_PUBLISH}99pct"):
+        if key not in result:
+            raise unreadable(name, f"the JSON has no field {key}", _DO)
+    rates = _series(name, result, "publishRate")
+    if not rates:
+        raise unreadable(name, "publishRate is empty, so the run measured nothing", _DO)
+    rate = statistics.fmean(rates)
+    size = _value(name, "messageSize", result.get("messageSize"))
+    run = Summary(
+        name,
+        OPENMESSAGING,
+        rate,
+        _latencies(name, result, _PUBLISH),
+        mib_per_s=rate * size / 2**20 if size else None,
+        end_to_end_ms=_latencies(name, result, _END_TO_END),
+        intervals_ms=[value for value in _series(name, result, "publishLatencyAvg") if value],
+        details={label: printable(str(result[key])) for key, label in _DETAILS.items() if result.get(key) is not None},
+    )
+    if errors := [value for value in _series(name, result, "publishErrorRate") if value]:
+        run.warnings.append(
+            f"Sends failed in {len(errors)} of {len(rates)} intervals, at up to {number(max(errors))} records/s. "
+            "Failed records are not part of the latencies."
+        )
+    if backlog := _series(name, result, "backlog"):
+        run.details["consumer backlog at the end, records"] = number(backlog[-1])
+    if (delay_us := _value(name, _DELAY, result.get(_DELAY))) is not None:
+        run.details["p99 delay before the send, ms"] = number(delay_us / 1000)
+        if run.latency_ms and delay_us / 1000 > run.latency_ms.get("p99", _LARGEST):
+            run.warnings.append(
+                f"The producers fell behind their schedule by {number(delay_us / 1000)} ms at p99, which the publish "
+                "latency does not include."
+            )
+    return run
+
+
+def _value(name: str, key: str, value: Any) -> float | None:
+    """The number, or None if it is absent or "NaN", as Java writes the average of no samples."""
+    if value is None or value == "NaN" or value != value:  # only NaN differs from itself
+        return None
+    if isinstance(value, bool) or not isinstance(value, int | float) or not 0 <= value < _LARGEST:
+        raise unreadable(name, f"{key} has {printable(json.dumps(value), 60)}, expected a non-negative number", _DO)
+    return float(value)
+
+
+def _series(name: str, result: Mapping[str, Any], key: str) -> list[float]:
+    values = [] if result.get(key) is None else result[key]
+    if not isinstance(values, list):
+        raise unreadable(name, f"{key} is {printable(json.dumps(values), 60)}, expected a list of numbers", _DO)
+    return [found for value in values if (found := _value(name, key, value)) is not None]
+
+
+def _latencies(name: str, result: Mapping[str, Any], prefix: str) -> dict[str, float]:
+    """Empty if all are 0, which the benchmark writes when it has no samples."""
+    found = {measure: _value(name, prefix + end, result.get(prefix + end)) for measure, end in _SUFFIXES.items()}
+    return {measure: value for measure, value in found.items() if value is not None} if any(found.values()) else {}
