@@ -14,7 +14,7 @@ import matplotlib
 
 matplotlib.use("svg")
 from matplotlib import pyplot as plt
-from matplotlib.ticker import LogLocator
+from matplotlib.ticker import LogLocator, MaxNLocator
 
 # Stand-in colours, replaced by CSS variables in the SVG text.
 INK, GRID, SHADE, MARK = "#010101", "#020202", "#030303", "#040404"
@@ -26,6 +26,7 @@ VARIABLES = {
     MARK: "var(--mark)",
     **{colour: f"var(--s{n})" for n, colour in enumerate(SERIES)},
 }
+_EVENTS = 12  # that get a label
 _KINDS, _OTHER = 5, "other outcomes"
 GOOD, SECOND = SERIES[0], SERIES[1]
 _ROLES = {"candidate": GOOD, "baseline": SECOND, "least": SERIES[3], "control": SERIES[7], "stock": SERIES[4]}
@@ -55,20 +56,22 @@ def outage(data: dict[str, Any], name: str) -> str:
     """Panels over time: records by their outcome, latency of the acknowledged ones, racks in the in-sync set."""
     series, width = data["series"], data["bucket_s"]
     with plt.rc_context({**STYLE, "svg.hashsalt": name}):
-        panels = 3 if series["span"] else 2
+        end = max(data["seconds"], width)
+        span = span_within(series["span"], end)
+        panels = 3 if span else 2
         heights = [3, 2.4, 1.1][:panels]
         figure, axes = plt.subplots(
             panels, 1, figsize=(10, 1.05 * sum(heights)), sharex=True, gridspec_kw={"height_ratios": heights}
         )
         _fates(axes[0], series["fates"], width)
         _latency(axes[1], series["latency"], width)
-        if series["span"]:
-            _span(axes[2], series["span"])
+        if span:
+            _span(axes[2], span)
         for axis in axes:
             _marks(axis, data)
         _mark_labels(axes[0], data)
         axes[-1].set_xlabel("seconds since the start of the run")
-        axes[-1].set_xlim(0, max(data["seconds"], width))
+        axes[-1].set_xlim(0, end)
         return svg(figure, f"Outage of {name} over time: records by outcome, and latency")
 
 
@@ -101,6 +104,18 @@ def mode_colour(data: dict[str, Any], role: str) -> str:
 def marked(segments: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
     """The segments whose begin is marked by a line."""
     return [segment for segment in segments if segment["kind"] in ("config", "isr-restored")]
+
+
+def span_within(rows: Sequence[dict[str, Any]], end: float) -> list[dict[str, Any]]:
+    """The samples of the ISR that lie on the time axis; sampling begins before the first record."""
+    return [row for row in rows if 0 <= row["at_s"] <= end]
+
+
+def event_rows(data: dict[str, Any]) -> list[dict[str, Any]]:
+    """The first faults and marked changes of an outage, in order of time."""
+    rows = [{"label": w["label"], "at_s": w["begin_s"], "end_s": w["end_s"], "fault": True} for w in data["windows"]]
+    rows += [{"label": s["label"], "at_s": s["at_s"], "fault": False} for s in marked(data["segments"])]
+    return sorted(rows, key=lambda row: row["at_s"])[:_EVENTS]
 
 
 def log_steps(low: float, high: float) -> tuple[int, ...]:
@@ -165,6 +180,7 @@ def _span(axis: Any, rows: Sequence[dict[str, Any]]) -> None:
     axis.step([r["at_s"] for r in rows], [r["least"] for r in rows], where="post", color=GOOD)
     axis.set_title("racks in the ISR (minimum over all partitions), from the broker metric IsrRackCount")
     axis.set_ylim(0, max(r["most"] for r in rows) + 0.5)
+    axis.yaxis.set_major_locator(MaxNLocator(integer=True))
     axis.set_ylabel("racks")
 
 
@@ -179,7 +195,7 @@ def _mark_labels(axis: Any, data: dict[str, Any]) -> None:
     """Labels above the first panel, on as many lines as needed to keep neighbours apart."""
     room = data["seconds"] / 100
     ends: list[float] = []
-    texts = [(w["begin_s"], f"{w['label']} (shaded)") for w in data["windows"]]
+    texts = [(w["begin_s"], w["label"]) for w in data["windows"]]
     texts += [(s["at_s"], s["label"]) for s in marked(data["segments"])]
     for at, text in sorted(texts):
         line = next((i for i, end in enumerate(ends) if end < at), len(ends))

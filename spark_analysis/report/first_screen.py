@@ -146,7 +146,7 @@ def ratios(parts: Sequence[dict[str, Any]], trials: Sequence[dict[str, Any]] = (
 def _goals(goals: list[dict[str, Any]], modes: list[dict[str, Any]]) -> list[dict[str, Any]]:
     return [
         {"what": words.goal_name(row, modes), **{n: row[n] for n in _LIMITS}, **_of(row)}
-        for row in goals
+        for row in words.measured(goals)
         if row["unit"] == "ratio" and row["estimate"] is not None
     ]
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import textwrap
 from collections.abc import Sequence
 from typing import Any
 
@@ -10,12 +11,14 @@ from matplotlib import pyplot as plt
 from matplotlib.ticker import NullLocator
 
 from spark_analysis.report import words
-from spark_analysis.report.charts import GOOD, SECOND, SERIES, SHADE, STYLE, svg
+from spark_analysis.report.charts import GOOD, GRID, INK, SECOND, SERIES, SHADE, STYLE, svg
 
 _BAD, _OPEN = SERIES[2], SERIES[7]
 _COLOURS = {"✓": GOOD, "✗": _BAD}
 _SHAPES = {"✓": "o", "✗": "X"}
-_WIDEST = 125  # characters of a row's text
+_WIDTH, _LINE = 4.8, 0.19  # inches: of the plot, which also fits a phone, and of a line of text
+_COLUMNS = 62  # characters in a line
+_STRIP, _GAP = 1.3, 0.6  # heights, in lines
 
 
 def forest(rows: Sequence[dict[str, Any]], name: str) -> str:
@@ -23,39 +26,58 @@ def forest(rows: Sequence[dict[str, Any]], name: str) -> str:
     drawn = [row for row in rows if math.isfinite(row["estimate"]) and row["estimate"] > 0]
     if not drawn:
         return ""
-    with plt.rc_context({**STYLE, "svg.hashsalt": name}):
-        figure, axis = plt.subplots(figsize=(10, 0.9 + 0.62 * len(drawn)))
+    labels = [_label(row) for row in drawn]
+    height = sum(len(lines) + _STRIP + _GAP for lines in labels)
+    with plt.rc_context({**STYLE, "svg.hashsalt": name, "axes.grid": False}):
+        figure = plt.figure(figsize=(_WIDTH, _LINE * height))
+        axis = figure.add_axes((0, 0, 1, 1))
         low, high = _limits(drawn)
-        for at, row in enumerate(reversed(drawn)):
-            _row(axis, at, row, low, high)
-        axis.axvline(1, color=SECOND, linewidth=1.2)
+        ticks = _ticks(low, high)
+        top = 0.0
+        for row, lines in zip(drawn, labels, strict=True):
+            for line in lines:
+                top += 1
+                axis.text(0, top - 0.2, line, transform=axis.get_yaxis_transform(), parse_math=False)
+            _strip(axis, top + _GAP / 2, row, (low, high), ticks)
+            top += _STRIP + _GAP
         axis.set_xscale("log")
         axis.set_xlim(low, high)
-        axis.set_ylim(-0.6, len(drawn) - 0.1)
+        axis.set_ylim(height, 0)
         axis.set_yticks([])
         axis.spines["left"].set_visible(False)
-        ticks = [t for t in (0.001, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 100) if low <= t <= high]
         axis.set_xticks(ticks, [f"{t:g}" for t in ticks])
         axis.xaxis.set_minor_locator(NullLocator())
         axis.set_xlabel("ratio (log scale); below 1 is lower than the baseline")
         return svg(figure, f"Ratios of {name}: " + "; ".join(map(_text, drawn)))
 
 
-def _row(axis: Any, at: int, row: dict[str, Any], low: float, high: float) -> None:
+def _label(row: dict[str, Any]) -> list[str]:
+    """The lines above a row's strip: what is compared, then the result."""
+    result = _text(row).removeprefix(f"{row['what']}: ")
+    return [*textwrap.wrap(f"{row['mark']} {row['run']}: {row['what']}", _COLUMNS), *textwrap.wrap(result, _COLUMNS)]
+
+
+def _ticks(low: float, high: float) -> list[float]:
+    steps = (1, 2, 5) if high < 200 * low else (1,)
+    return [t for power in range(-4, 4) for step in steps if low <= (t := step * 10.0**power) <= high]
+
+
+def _strip(axis: Any, top: float, row: dict[str, Any], limits: tuple[float, float], ticks: Sequence[float]) -> None:
+    """Draws a row below its label. Vertical lines end with the strip, so that none crosses a label."""
+    (low, high), bottom, middle = limits, top + _STRIP, top + _STRIP / 2
     colour, noise = _COLOURS.get(row["mark"], _OPEN), row["noise"]
     if noise is not None:
-        axis.fill_betweenx([at - 0.22, at + 0.12], max(low, 1 / noise), min(high, noise), color=SHADE, linewidth=0)
-    if row["low"] is not None:
-        ends = [min(max(end, low), high) for end in (row["low"], row["high"])]
-        axis.plot(ends, [at - 0.05] * 2, color=colour, linewidth=2.4, solid_capstyle="butt")
-    axis.plot(row["estimate"], at - 0.05, marker=_SHAPES.get(row["mark"], "D"), color=colour, markersize=8)
-    ink = STYLE["text.color"]
+        axis.fill_betweenx([top, bottom], max(low, 1 / noise), min(high, noise), color=SHADE, linewidth=0)
+    axis.hlines(middle, low, high, color=GRID, linewidth=0.6)
+    axis.vlines(ticks, top, bottom, color=GRID, linewidth=0.6)
+    axis.vlines(1, top, bottom, color=SECOND, linewidth=1.2)
     for name, style in (("goal", "-"), ("floor", ":")):
         if row[name] is not None:
-            axis.plot([row[name]] * 2, [at - 0.26, at + 0.16], color=ink, linestyle=style, linewidth=1.4)
-    text = f"{row['mark']} {row['run']}: {_text(row)}"
-    shown = text if len(text) <= _WIDEST else f"{text[: _WIDEST - 1]}…"
-    axis.text(0, at + 0.2, shown, transform=axis.get_yaxis_transform(), fontsize=9, color=ink)
+            axis.vlines(row[name], top, bottom, color=INK, linestyle=style, linewidth=1.4)
+    if row["low"] is not None:
+        ends = [min(max(end, low), high) for end in (row["low"], row["high"])]
+        axis.plot(ends, [middle] * 2, color=colour, linewidth=2.4, solid_capstyle="butt")
+    axis.plot(row["estimate"], middle, marker=_SHAPES.get(row["mark"], "D"), color=colour, markersize=7)
 
 
 def _text(row: dict[str, Any]) -> str:

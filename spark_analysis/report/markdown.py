@@ -72,7 +72,7 @@ def _ratios(data: dict[str, Any]) -> str:
 
 
 def _goals(data: dict[str, Any]) -> str:
-    rows = [_goal(row) for row in data["goals"]]
+    rows = [_goal(row) for row in words.measured(data["goals"])]
     return table([*_GOAL, "rounds", "verdict"], rows) if rows else ""
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from spark_analysis.report import timeline
+from spark_analysis.report import timeline, words
 from spark_analysis.report.outage_raw import OutageRaw
 from spark_analysis.report.section import Section, summed
 
@@ -14,11 +14,13 @@ def section(raw: OutageRaw) -> Section:
     origin = raw.period.origin_ns
     fates = summed(raw.fates, "records", "run", "bucket", "outcome", "cause")
     outcomes = summed(raw.fates, "records", "run", "producer", "outcome", "cause")
+    segments = _segments(raw)
     data = {
+        "summary": words.outage_summary(segments),
         "seconds": timeline.seconds(raw.period.end_ns, origin),
         "bucket_s": raw.period.bucket_s,
         "windows": raw.period.line.windows,
-        "segments": _segments(raw),
+        "segments": segments,
         "outcomes": sorted(outcomes.to_pylist(), key=lambda row: (row["producer"], -row["records"])),
         "predicted_losses": _predicted(raw.events),
         "silences": [_silence(row, origin) for row in raw.silences],

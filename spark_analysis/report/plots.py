@@ -15,11 +15,14 @@ Spec = dict[str, Any]
 _INK, _GRID, _SHADE, _MARK, _GOOD = (VARIABLES[colour] for colour in (INK, GRID, SHADE, MARK, GOOD))
 _CONFIG: Spec = {
     "background": None,
+    "padding": {"left": 0, "right": 4, "top": 4, "bottom": 4},
     "font": "system-ui, sans-serif",
     "view": {"stroke": None},
     "axis": {"labelColor": _INK, "titleColor": _INK, "gridColor": _GRID, "domainColor": _GRID, "tickColor": _GRID},
+    "axisX": {"labelFlush": True},
+    "axisY": {"minExtent": 40, "maxExtent": 40},
     "legend": {"labelColor": _INK, "titleColor": _INK, "orient": "bottom", "title": None, "labelLimit": 400},
-    "title": {"color": _INK, "anchor": "start", "fontWeight": "normal", "fontSize": 13},
+    "title": {"color": _INK, "anchor": "start", "frame": "group", "fontWeight": "normal", "fontSize": 13},
 }
 _ZOOM: Spec = {"name": "zoom", "select": {"type": "interval", "encodings": ["x"]}}
 _ZOOMED: Spec = {"domain": {"param": "zoom", "encoding": "x"}, "nice": False, "zero": False}
@@ -35,14 +38,12 @@ def outage(data: dict[str, Any], name: str) -> Spec:
     around = [_ends(end), _windows(data["windows"]), _marks(data["segments"])]
     panels = [
         _panel(150, "records/s, by outcome", [*around, _bars(records, names)]),
-        _panel(
-            120,
-            "latency of acknowledged records from their scheduled send time, ms",
-            [*around, *_latency(series, width)],
-        ),
+        _panel(120, "latency of acknowledged records, ms", [*around, *_latency(series, width)]),
     ]
-    if series["span"]:
-        panels.append(_panel(60, "racks in the ISR, minimum over all partitions", [*around, _span(series, end)]))
+    if span := charts.span_within(series["span"], end):
+        panels.append(_panel(60, "racks in the ISR, minimum over all partitions", [*around, _span(span, end)]))
+    if events := charts.event_rows(data):
+        panels.insert(0, _events(events, end))
     good = [row for row in records if row["outcome"] == legend("OK")]
     panels.append(_strip(good, "high", "begin_s", end))
     return _spec(f"Outage of {name} over time: records by outcome, and latency", panels)
@@ -161,6 +162,26 @@ def _marks(segments: Sequence[dict[str, Any]]) -> Spec:
     return _layer(rows, mark, x=_x("at_s", _ZOOMED), tooltip=[_shown("label", "event"), _shown("at_s", "at, s")])
 
 
+def _events(events: Sequence[Spec], end: float) -> Spec:
+    """One line for each fault or change: its label above a bar for its duration, or above a point."""
+    rows = [{**event, "line": line} for line, event in enumerate(events)]
+    y = {"field": "line", "type": "quantitative", "axis": None, "scale": {"domain": [len(rows) - 0.6, -0.8]}}
+    shown = [_shown("label", "event"), _shown("at_s", "at, s")]
+    x = _x("at_s", _ZOOMED) | {"axis": {"grid": False}}
+    bar = {"type": "rule", "color": VARIABLES[charts.SERIES[2]], "size": 4, "clip": True}
+    layers = [
+        _layer([{"at_s": 0}, {"at_s": end}], {"type": "point", "opacity": 0, "tooltip": None, "aria": False}, x=x),
+        _layer([r for r in rows if r["fault"]], bar, x=x, x2={"field": "end_s"}, y=y, tooltip=shown),
+        _layer([r for r in rows if not r["fault"]], _dot(50) | {"color": _MARK}, x=x, y=y, tooltip=shown),
+    ]
+    # A label extends towards the middle, so that it fits at any width.
+    for align in ("left", "right"):
+        text = {"type": "text", "align": align, "baseline": "bottom", "dy": -4, "color": _INK, "clip": True}
+        labels = [r for r in rows if (r["at_s"] <= end / 2) == (align == "left")]
+        layers.append(_layer(labels, text | {"fontSize": 12}, x=x, y=y, text={"field": "label"}))
+    return {"height": 22 * len(rows) + 8, "layer": layers}
+
+
 def _records(fates: Sequence[dict[str, Any]], names: Sequence[str], width: float) -> list[Spec]:
     """Records a second by bucket and outcome, one above the other; the rarest outcomes together."""
     sums: dict[tuple[int, int], int] = {}
@@ -214,14 +235,20 @@ def _latency(series: dict[str, Any], width: float) -> list[Spec]:
     return [_layer(rows, _dot(14), x=_x("at_s", _ZOOMED), y=_log("ms", rows), color=colour, tooltip=shown)]
 
 
-def _span(series: dict[str, Any], end: float) -> Spec:
-    rows = [{"at_s": row["at_s"], "racks": row["least"]} for row in series["span"]]
+def _span(span: Sequence[dict[str, Any]], end: float) -> Spec:
+    rows = [{"at_s": row["at_s"], "racks": row["least"]} for row in span]
     rows.append({"at_s": end, "racks": rows[-1]["racks"]})
-    most = max(row["most"] for row in series["span"])
+    most = max(row["most"] for row in span)
     return _layer(
         rows,
         {"type": "line", "interpolate": "step-after", "color": _GOOD, "clip": True, "point": {"size": 12}},
         x=_x("at_s", _ZOOMED),
-        y={"field": "racks", "type": "quantitative", "title": None, "scale": {"domain": [0, most + 0.5]}},
+        y={
+            "field": "racks",
+            "type": "quantitative",
+            "title": None,
+            "scale": {"domain": [0, most + 0.5], "nice": False},
+            "axis": {"values": list(range(int(most) + 1)), "format": "d"},
+        },
         tooltip=[_shown("racks", "racks"), _shown("at_s", "at, s")],
     )

@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 
-from spark_analysis.statistics.verdict_words import NOT_HERE
+from spark_analysis.statistics.verdict_words import NOT_ENOUGH, NOT_HERE
 
 REFUSALS_SHOWN = 2
 NO_ANSWER = "no response"
@@ -124,6 +124,35 @@ def outage_findings(data: dict[str, Any]) -> list[str]:
     return out
 
 
+def outage_summary(segments: list[dict[str, Any]]) -> str:
+    """Plain sentences on whether writes continued after each fault, and when a lowered setting resumed them."""
+    sentences, down, stopped = [], [], False
+    for segment in segments:
+        label = segment["label"]
+        if segment["kind"] == "fault-begin":
+            down.append(label.removesuffix(" down"))
+            # Writes count as continuing if they were still acknowledged in the last quarter of the segment.
+            last = segment["last_ack_after_s"]
+            stopped = last is None or last < 0.75 * (segment["until_s"] - segment["at_s"])
+            state = f"{' and '.join(down)} down" if label.endswith(" down") else label
+            sentences.append(f"With {state}, {_writes(segment, stopped)}.")
+        elif segment["kind"] == "fault-end" and label.removesuffix(" back") in down:
+            down.remove(label.removesuffix(" back"))
+        elif segment["kind"] == "config" and stopped and _lowered(segment["data"]) and segment["acknowledged"]:
+            sentences.append(f"They resumed {seconds(segment['first_ack_after_s'])} after the change {label}.")
+            stopped = False
+    return " ".join(sentences)
+
+
+def _writes(segment: dict[str, Any], stopped: bool) -> str:
+    if not stopped:
+        failed = f" ({records(segment['refused'])} failed)" if segment["refused"] else ""
+        return f"writes continued{failed}"
+    if not segment["refusals"]:
+        return "writes stopped"
+    return f"writes failed{', mostly' if segment['refusals'][1:] else ''} with {segment['refusals'][0]['name']}"
+
+
 def _lowered(data: dict[str, Any]) -> bool:
     before, now = data.get("from"), data.get("to")
     return isinstance(now, int) and (before is None or (isinstance(before, int) and now < before))
@@ -171,12 +200,23 @@ def bench_findings(data: dict[str, Any]) -> list[str]:
     out += [_capacity(row) for row in (data["knee"]["capacity"] if data.get("knee") else [])]
     if counted := [f"{r['swaps']:,} in {r['seconds']:,.0f} s of {r['mode']}" for r in data.get("swaps", [])]:
         out.append(f"Electable set swaps: {'; '.join(counted)}.")
-    out += [_goal(row, data["modes"]) for row in data["goals"] if not row["verdict"].startswith(NOT_HERE)]
+    out += [_goal(row, data["modes"]) for row in measured(data["goals"])]
+    if lacking := sorted({r["id"] for r in data["goals"] if r["estimate"] is None and r["verdict"] == NOT_ENOUGH}):
+        out.append(f"Some goals of {', '.join(lacking)} are left out: {NOT_ENOUGH}.")
     for r in data["ratios"]:
         if r["role"] == "control" and r["per_thousand"] in (500, 990) and r["low"] is not None:
             of = percentile(r["per_thousand"]) + during(r["part"])
             out.append(f"{_label(data, 'baseline')} compared with itself, {of}: {span(r)} (noise).")
     return [sentence for sentence in out if sentence]
+
+
+def measured(goals: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """The goals that the run measured, including those whose value is withheld for a reason such as lost records."""
+    return [
+        row
+        for row in goals
+        if not row["verdict"].startswith(NOT_HERE) and (row["estimate"] is not None or row["verdict"] != NOT_ENOUGH)
+    ]
 
 
 def _label(data: dict[str, Any], role: str) -> str:

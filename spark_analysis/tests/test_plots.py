@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import copy
 from pathlib import Path
 from typing import Any
 
 import pytest
 import vl_convert
 
-from spark_analysis.report import document, vega
+from spark_analysis.report import document, render, vega
 from spark_analysis.report.files import plain, write_page
 from spark_analysis.tests import plain_counts
 from spark_analysis.tests.browser import DESKTOP, Browser, drawn, until
@@ -67,6 +68,20 @@ def test_dragging_in_the_strip_zooms_all_panels_until_a_double_click(page: Brows
     for kind in ("mousePressed", "mouseReleased"):
         page.mouse(kind, places[1], 2)
     page.ask(until(f"JSON.stringify({_TICKS}[0]) === JSON.stringify({before[0]!r})"))
+
+
+def test_all_panels_share_the_time_axis_although_metrics_begin_earlier(
+    browser: Browser, document: dict[str, Any], tmp_path: Path
+) -> None:
+    made = copy.deepcopy(document)
+    made["runs"][0]["outage"]["series"]["span"].insert(0, {"at_s": -12.0, "least": 2.0, "most": 2.0})
+    (tmp_path / "early.html").write_text(render.page(made))
+    browser.open(f"file://{tmp_path}/early.html", DESKTOP, "light")
+    browser.ask("document.querySelector('figure.plotted').scrollIntoView()")
+    browser.ask(drawn(1))
+    ticks = browser.ask(_TICKS)
+    assert len(ticks) == 5 and ticks[0][0] == 0 and all(of_panel == ticks[0] for of_panel in ticks), ticks
+    assert "rack b down" in browser.ask("[...document.querySelectorAll('.plot text')].map(t => t.textContent)")
 
 
 def test_without_scripts_the_pictures_stay(browser: Browser, report: Path) -> None:

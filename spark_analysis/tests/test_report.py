@@ -112,7 +112,8 @@ def test_two_rounds_of_a_benchmark_carry_no_verdict(document: dict[str, Any]) ->
     assert run["bench"]["cpu_busy"] == 0.4 and document["warnings"] == []
 
 
-def test_without_delays_the_distances_are_not_evaluated(document: dict[str, Any]) -> None:
+def test_without_delays_the_distances_are_not_evaluated(document: dict[str, Any], html: str) -> None:
+    assert NOT_HERE not in html and NOT_HERE not in markdown.summary(document)
     goals = {row["id"]: row for row in reversed(document["runs"][1]["bench"]["goals"])}
     assert goals["P1"]["verdict"].startswith("not measurable here: the racks are not 2 ms apart")
     assert goals["P1"]["estimate"] is not None and goals["P1"]["low"] is None
@@ -263,6 +264,7 @@ def test_a_browser_draws_the_page_without_violation(
     assert len(sizes) == 5 and all(width > 300 and height > 100 for width, height in sizes), sizes
     wide = browser.ask("document.documentElement.scrollWidth")
     assert wide <= size[0], f"{wide} pixels wide in a window of {size[0]}: {browser.ask(_BEYOND)}"
+    assert browser.ask("[...document.querySelectorAll('figure')].every(f => f.scrollWidth <= f.clientWidth)")
     assert browser.picture(tmp_path / "page.png").stat().st_size > 20_000
 
 
@@ -321,8 +323,10 @@ def test_four_runs_take_no_more_than_six_screens(browser: Browser, document: dic
 
 def test_what_was_lost_comes_first_then_the_comparison(document: dict[str, Any]) -> None:
     assert document["verdict"]["state"] == "lost"
+    medians = {r["role"]: words.latency(r) for r in document["runs"][1]["bench"]["pooled"] if r["per_thousand"] == 500}
     assert document["headline"] == [
-        "made: p50 latency with acks=min.insync.replicas is 0.353 times that with acks=all; not enough runs.",
+        f"made: p50 latency is {medians['candidate']} with acks=min.insync.replicas, "
+        f"compared with {medians['baseline']} for acks=all. There are too few rounds for a verdict.",
     ]
     assert document["promises"] == [
         "acks=min.insync.replicas (min.insync.replicas=2, min.insync.racks=2): that many in-sync replicas had the "

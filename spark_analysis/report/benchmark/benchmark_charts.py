@@ -11,6 +11,7 @@ from spark_analysis.report.charts import SECOND, SHADE, STYLE, log_ms, mode_colo
 from spark_analysis.statistics.counts import is_answered
 
 _TICKS = (0, 500, 750, 900, 950, 990, 995, 999, 999.5, 999.9)
+_WIDTH = 6.0  # inches: the text stays legible when the picture is scaled to a phone
 
 
 def pictures(data: dict[str, Any], name: str) -> dict[str, str]:
@@ -27,18 +28,18 @@ def _x(per_thousand: float) -> float:
 
 def _percentile_axis(axis: Any, deepest: float) -> None:
     ticks = [q for q in _TICKS if q <= deepest]
-    axis.set_xticks([_x(q) for q in ticks], [f"p{q / 10:g}" for q in ticks])
+    axis.set_xticks([_x(q) for q in ticks], [f"p{q / 10:g}" for q in ticks], fontsize=9)
     axis.set_xlabel("percentile (log scale)")
 
 
-def _legend(axis: Any, low: float = -0.18) -> None:
-    axis.legend(loc="upper center", bbox_to_anchor=(0.5, low), ncols=2)
+def _legend(axis: Any) -> None:
+    axis.legend(loc="upper left", bbox_to_anchor=(0, -0.22))
 
 
 def _nines(data: dict[str, Any], name: str) -> str:
     """One line per mode, up to the last percentile that its sample carries; dashed during a fault."""
     with plt.rc_context({**STYLE, "svg.hashsalt": name + "nines"}):
-        figure, axis = plt.subplots(figsize=(10, 3.8))
+        figure, axis = plt.subplots(figsize=(_WIDTH, 3.2))
         deepest = 500.0
         for mode in data["modes"]:
             for part, style in (("quiet", "-"), ("fault", "--")):
@@ -70,7 +71,7 @@ def _shift(data: dict[str, Any], name: str) -> str:
     """
     curve = {(r["role"], r["per_thousand"]): r["value_us"] for r in data["curve"] if r["part"] == "quiet"}
     with plt.rc_context({**STYLE, "svg.hashsalt": name + "shift"}):
-        figure, axis = plt.subplots(figsize=(10, 3.0))
+        figure, axis = plt.subplots(figsize=(_WIDTH, 2.6))
         deepest = 0.0
         for mode in data["modes"]:
             both = [q for (role, q) in curve if role == mode["role"] and ("baseline", q) in curve]
@@ -90,7 +91,7 @@ def _shift(data: dict[str, Any], name: str) -> str:
         axis.axhline(0, color=SECOND, linewidth=1.2)
         axis.set_ylabel("ms saved")
         _percentile_axis(axis, deepest)
-        _legend(axis, -0.22)
+        _legend(axis)
         return svg(figure, f"Latency saved compared with acks=all by percentile of {name}")
 
 
@@ -98,7 +99,7 @@ def _blocks(data: dict[str, Any], name: str) -> str:
     """Median of every valid block in the order in which they ran: shows the machine's drift."""
     invalid = {(b["block"], b["part"]) for b in data["invalid"]}
     with plt.rc_context({**STYLE, "svg.hashsalt": name + "blocks"}):
-        figure, axis = plt.subplots(figsize=(10, 2.8))
+        figure, axis = plt.subplots(figsize=(_WIDTH, 2.4))
         for mode in data["modes"]:
             rows = [
                 r
@@ -122,7 +123,7 @@ def _blocks(data: dict[str, Any], name: str) -> str:
             return ""
         axis.set_xlabel("block, in run order")
         log_ms(axis)
-        _legend(axis, -0.22)
+        _legend(axis)
         return svg(figure, f"Median latency of every block of {name}")
 
 

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import math
 from typing import Any
 
 from spark_analysis.report import words
 from spark_analysis.report.promises import promise, topic_settings
-from spark_analysis.statistics.verdict_words import NOT_ENOUGH
+from spark_analysis.statistics.verdict_words import IMPROVED, NOT_ENOUGH, NOT_SHOWN, REGRESSED, WITHIN_NOISE
 
 # The highest of these that the samples carry.
 _QUANTILES = (990, 900, 500)
@@ -32,11 +33,42 @@ def _beside(part: dict[str, Any]) -> list[str]:
         return []
     row = found[deepest]
     during = words.during(broken)
+    if refusal := _not_compared(part["name"], new, old, during, row):
+        return [refusal]
+    latency = {r["role"]: _latency(r) for r in data["pooled"] if (r["part"], r["per_thousand"]) == (broken, deepest)}
     return [
-        _not_compared(part["name"], new, old, during, row)
-        or f"{part['name']}: {words.percentile(deepest)} latency{during} with {new['label']} is "
-        f"{words.number(row['estimate'])} times that with {old['label']}; {_span(row)}."
+        f"{part['name']}: {words.percentile(deepest)} latency{during} is {latency['candidate']} with {new['label']}, "
+        f"compared with {latency['baseline']} for {old['label']}{_difference(row)}"
     ]
+
+
+def _latency(row: dict[str, Any]) -> str:
+    text = words.latency(row)
+    return f"∞ ({text})" if row["value_us"] == math.inf else text
+
+
+def _difference(row: dict[str, Any]) -> str:
+    """The end of the sentence: the size of a difference that was shown, or why none was."""
+    verdict = row["verdict"]
+    ends = [row[name] for name in ("estimate", "low", "high")]
+    if verdict == IMPROVED:
+        middle, most, least = map(_percent_lower, ends)
+        return f" ({middle} % lower; 95 % interval {least} to {most} %)."
+    if verdict == REGRESSED and math.isfinite(row["estimate"]):
+        return (
+            f" ({words.ratio(ends[0])} times as high; 95 % interval {words.ratio(ends[1])} to {words.ratio(ends[2])})."
+        )
+    if verdict.startswith(NOT_SHOWN):
+        return f". There is no verdict: {verdict.removeprefix(NOT_SHOWN)}."
+    plain = {NOT_ENOUGH: "There are too few rounds for a verdict", WITHIN_NOISE: "The difference is within noise"}
+    return f". {plain.get(verdict, f'Latency has {verdict}')}."
+
+
+def _percent_lower(ratio: float) -> str:
+    """0.16 as 84. Values near 0 % and 100 % have decimals, so that they are not rounded to either."""
+    ratio = float(words.number(ratio))  # as in the tables, so that both agree
+    digits = 2 if ratio < 0.01 else 1 if ratio < 0.05 or ratio > 0.9 else 0
+    return f"{min(100 * (1 - ratio), 99.99):.{digits}f}"
 
 
 def _not_compared(name: str, new: dict[str, Any], old: dict[str, Any], during: str, row: dict[str, Any]) -> str:

@@ -1,11 +1,14 @@
 // Draws a figure's plot when it is first shown; its picture stays where that fails, and in print.
-const narrowest = 560, labels = 90;
+const narrowest = 280, labels = 56, legendColumn = 300;
 const dark = matchMedia("(prefers-color-scheme: dark)").matches;
 
 function draw(figure) {
   const spec = JSON.parse(figure.querySelector("script").textContent);
   const width = Math.max(figure.clientWidth, narrowest) - labels;
   for (const panel of spec.vconcat) panel.width = width;
+  spec.config.legend.columns = Math.max(1, Math.floor(width / legendColumn));
+  spec.config.legend.labelLimit = Math.min(width, legendColumn) - 20;
+  spec.config.title.limit = width + labels;
   const place = document.createElement("div");
   place.className = "plot";
   figure.prepend(place);

@@ -1,0 +1,64 @@
+"""The sentences at the top of the page, and the goals that it lists."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from spark_analysis.report import words
+from spark_analysis.report.benchmark.headline import headline
+from spark_analysis.statistics.verdict_words import IMPROVED, NO_CONTROL, NOT_ENOUGH, NOT_HERE, REGRESSED, WITHIN_NOISE
+
+
+@pytest.mark.parametrize(
+    ("verdict", "ratios", "end"),
+    [
+        (IMPROVED, (0.157, 0.122, 0.163), " (84 % lower; 95 % interval 84 to 88 %)."),
+        (IMPROVED, (0.0007, 0.00001, 0.02), " (99.93 % lower; 95 % interval 98.0 to 99.99 %)."),
+        (REGRESSED, (2.0, 1.5, 2.5), " (2.00 times as high; 95 % interval 1.50 to 2.50)."),
+        (WITHIN_NOISE, (0.9, 0.8, 1.1), ". The difference is within noise."),
+        (NO_CONTROL, (0.2, 0.1, 0.3), ". There is no verdict: no control."),
+    ],
+)
+def test_the_headline_has_both_latencies(verdict: str, ratios: tuple[float, ...], end: str) -> None:
+    of = {"part": "quiet", "per_thousand": 990}
+    ratio = dict(zip(("estimate", "low", "high"), ratios, strict=True))
+    data = {
+        "modes": [{"role": "candidate", "label": "A"}, {"role": "baseline", "label": "B"}],
+        "fault": None,
+        "pooled": [{"role": "candidate", "value_us": 6900, **of}, {"role": "baseline", "value_us": 43800, **of}],
+        "ratios": [{"role": "candidate", "verdict": verdict, "not_shown": "", **ratio, **of}],
+    }
+    assert headline([{"name": "far", "bench": data}]) == [
+        f"far: p99 latency is 6.90 ms with A, compared with 43.8 ms for B{end}"
+    ]
+
+
+def segment(label: str, kind: str, last_ack: float | None, **errors: int) -> dict[str, Any]:
+    refusals = [{"name": name, "records": records} for name, records in errors.items()]
+    times = {"at_s": 10, "until_s": 20, "first_ack_after_s": 0.2, "last_ack_after_s": last_ack}
+    counts = {"acknowledged": 5 if last_ack else 0, "refused": sum(errors.values()), "refusals": refusals}
+    return {"label": label, "kind": kind, "data": {"from": 2, "to": 1}, **times, **counts}
+
+
+def test_the_outage_is_summarised_fault_by_fault() -> None:
+    segments = [
+        segment("rack c down", "fault-begin", 9.9, TIMEOUT=3),
+        segment("rack b down", "fault-begin", 0.01, NOT_ENOUGH_RACKS=90, TIMEOUT=2),
+        segment("min.insync.racks 2 → 1", "config", 9.9),
+        segment("rack c back", "fault-end", 9.9),
+        segment("rack b back", "fault-end", 9.9),
+        segment("rack a down", "fault-begin", None),
+    ]
+    assert words.outage_summary(segments) == (
+        "With rack c down, writes continued (3 records failed). "
+        "With rack c and rack b down, writes failed, mostly with NOT_ENOUGH_RACKS. "
+        "They resumed 0.20 s after the change min.insync.racks 2 → 1. With rack a down, writes stopped."
+    )
+
+
+def test_goals_that_were_not_measured_are_left_out() -> None:
+    shown = [{"estimate": 0.2, "verdict": NOT_ENOUGH}, {"estimate": None, "verdict": "not shown: records were lost"}]
+    hidden = [{"estimate": None, "verdict": NOT_ENOUGH}, {"estimate": 0.2, "verdict": f"{NOT_HERE}: no delays"}]
+    assert words.measured([*hidden, *shown]) == shown
