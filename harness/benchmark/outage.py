@@ -1,7 +1,13 @@
-"""A rack outage with real producers: refused, lowered, resumed, restored."""
+"""An outage of a topic that requires two of three racks: one rack fails, then a second, and both return.
+
+Writes continue after the first failure and are rejected after the second, until min.insync.racks is lowered.
+"""
 
 from __future__ import annotations
 
+import tempfile
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -11,29 +17,45 @@ from harness.benchmark.load_clients import LoadClients, load_clients, resident_o
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.progress import Progress
 from harness.common.wait import Pending, pause, wait_for
-from harness.faults.rack import rack_down
+from harness.faults.process import heal, reported
 from harness.load.client import LoadClient
 from harness.load.command import Produce
+from harness.load.resident import ResidentClient
 from harness.recording import predicted_losses
 from harness.recording.metrics import Sampler
 from harness.run_folder.run_folder import RunFolder
-from harness.spec.cluster_spec import ClusterSpec
+from harness.spec.cluster_spec import ClusterSpec, parse
 from harness.spec.replica_assignment import assignment
+from harness.spec.topology import Plan
 
 TOPIC = "orders"
 RACKS = ("a", "b")
 LOST_RACK = "b"
 NEEDED = 2
+# Fails before LOST_RACK, while the other two racks still satisfy the topic.
+SPARE_RACK = "c"
+# Rack a alone satisfies min.insync.replicas=2, so only the rack requirement rejects writes. It also holds the
+# controller, because a quorum with one voter in each rack does not survive the loss of two.
+THREE_RACKS = {"name": "outage", "racks": "a:2,b:2,c:1", "controllers": 1}
+_WARM_UP = "warm-up"
 
 
 @dataclass(frozen=True)
 class Stretches:
     """Seconds that each part lasts once its condition holds."""
 
-    steady: float = 8
-    refused: float = 12
-    lowered: float = 8
-    restored: float = 6
+    steady: float = 6  # also the time with one of three racks lost
+    refused: float = 7
+    lowered: float = 5
+    restored: float = 5
+    warm_up: float = 10
+
+
+def topic_racks(plan: Plan) -> tuple[str, ...]:
+    """The racks that hold the topic: three if the controller quorum survives the loss of two, otherwise two."""
+    surviving = [n for n in plan.controllers if n.rack not in (LOST_RACK, SPARE_RACK)]
+    has_spare = any(n.rack == SPARE_RACK for n in plan.brokers)
+    return (*RACKS, SPARE_RACK) if has_spare and 2 * len(surviving) > len(plan.controllers) else RACKS
 
 
 def run_outage(
@@ -45,38 +67,42 @@ def run_outage(
     campaign: dict[str, Any] | None = None,
     progress: Progress | None = None,
 ) -> Path:
-    """Brings a cluster up, takes a rack away under load, and returns the run folder; about 70 s.
+    """Brings a cluster up, takes racks away under load, and returns the run folder; about 70 s.
 
     Three producers with acks=all differ in patience: one waits through the outage, one gives a record up after 3 s, one
     never retries and so shows every refusal as it comes. Raises RackspanError; the run folder is then marked failed.
     """
     progress = progress or Progress()
-    spec = spec or ClusterSpec(name="outage")  # type: ignore[call-arg]
+    spec = spec or parse(THREE_RACKS)
     times = stretches or Stretches()
-    reported: dict[str, Any] = {
+    described: dict[str, Any] = {
         "cluster": spec.model_dump(),
         "topic": TOPIC,
         MIN_RACKS: NEEDED,
         "rate": rate,
         "stretches": vars(times),
     }
-    reported["campaign"] = campaign or {}
+    described["campaign"] = campaign or {}
     with (
-        RunFolder.create(runs, "outage", kind="outage", spec=reported) as run,
+        RunFolder.create(runs, "outage", kind="outage", spec=described) as run,
         KafkaCluster.running(spec, progress=progress) as cluster,
         resident_of(cluster) as resident,
         load_clients(run, resident) as load,
     ):
         run.update(versions=cluster.distribution.versions("distribution"), patches=cluster.distribution.patches)
-        # An admin client remembers one broker; were that in the lost rack, a change would wait for it in vain.
-        topics = Topics(",".join(n.endpoint for n in cluster.plan.brokers if n.rack != LOST_RACK))
-        replicas = assignment([n for n in cluster.plan.brokers if n.rack in RACKS])
-        topics.create(TOPIC, replicas, min_insync_racks=NEEDED, min_insync_replicas=2)
+        racks = topic_racks(cluster.plan)
+        # An admin client remembers one broker; were that in a lost rack, a change would wait for it in vain.
+        topics = Topics(",".join(n.endpoint for n in cluster.plan.brokers if n.rack not in racks[1:]))
+        replicas = assignment([n for n in cluster.plan.brokers if n.rack in racks])
+        for topic in (TOPIC, _WARM_UP):
+            topics.create(topic, replicas, min_insync_racks=NEEDED, min_insync_replicas=2)
         cluster.wait_in_sync()
-        predicted_losses.record(cluster, run, [TOPIC])
         sampler = Sampler(cluster.plan.brokers, run)
         sampler.start()
         try:
+            with progress.step("brokers and client warmed up"), _warming_up(resident, cluster, run, 3 * rate):
+                predicted_losses.record(cluster, run, [TOPIC])
+                pause(times.warm_up)
             with progress.step("producers started"):
                 witness = _start(load, cluster, rate)
             _story(cluster, topics, run, witness, times, progress)
@@ -88,6 +114,37 @@ def run_outage(
             rows = load.read_back(TOPIC, cluster)
         progress.note(f"{rows} records read back")
     return run.path
+
+
+@contextmanager
+def _warming_up(resident: ResidentClient, cluster: KafkaCluster, run: RunFolder, rate: float) -> Iterator[None]:
+    """Writes to a separate topic during the block, from the producers' JVM. These records are not part of the run."""
+    with tempfile.TemporaryDirectory(prefix="rackspan-warm-up-") as folder:
+        produce = Produce(_WARM_UP, cluster.bootstrap, _WARM_UP, Path(folder, "records"), rate=rate, control=True)
+        with resident.run(produce.args(), run.logs / f"{_WARM_UP}.log") as client:
+            client.wait_line("started", 60)
+            yield
+            client.stop(60)
+
+
+@contextmanager
+def _losing_racks(cluster: KafkaCluster, run: RunFolder) -> Iterator[Callable[[str], None]]:
+    """Yields a function that kills a rack. Unlike nested `rack_down` blocks, this restarts all racks together."""
+    lost: dict[str, dict[str, Any]] = {}
+
+    def lose(rack: str) -> None:
+        data = lost[f"rack_down {rack}"] = reported(cluster, f"rack:{rack}")[1] | {"how": "kill"}
+        run.event("fault", f"rack_down {rack}", "begin", data)
+        cluster.kill(data["nodes"])
+
+    try:
+        yield lose
+    finally:
+        for name, data in lost.items():
+            run.event("fault", name, "end", data)
+        heal(cluster, [node for data in lost.values() for node in data["nodes"]])
+        for name, data in lost.items():
+            run.event("fault", f"{name} healed", "point", data)
 
 
 def _start(load: LoadClients, cluster: KafkaCluster, rate: float) -> LoadClient:
@@ -115,9 +172,18 @@ def _story(
     with run.phase("steady"), progress.step(f"steady for {times.steady:g} s"):
         _acknowledged(witness, 0)
         pause(times.steady)
-    with rack_down(cluster, LOST_RACK, events=run):
+    with _losing_racks(cluster, run) as lose:
+        if SPARE_RACK in topic_racks(cluster.plan):
+            lose(SPARE_RACK)
+            with run.phase("one-rack-lost"), progress.step(f"rack {SPARE_RACK} down, writes continue"):
+                remaining = sum(n.rack in RACKS for n in cluster.plan.brokers)
+                wait_for(f"rack {SPARE_RACK} to leave the ISR", lambda: topics.in_sync(TOPIC) <= remaining, 30)
+                _acknowledged(witness, _total(witness))
+                pause(times.steady)
+        rejected = _rejected(witness)
+        lose(LOST_RACK)
         with run.phase("refused"), progress.step(f"rack {LOST_RACK} down, writes rejected for {times.refused:g} s"):
-            wait_for("a write to be rejected with NOT_ENOUGH_RACKS", lambda: _errors(witness, "NOT_ENOUGH_RACKS"), 30)
+            wait_for("a write to be rejected with NOT_ENOUGH_RACKS", lambda: _more_rejected(witness, rejected), 30)
             pause(times.refused)
         with run.phase("lowered"), progress.step(f"{MIN_RACKS} lowered to 1, writes resume"):
             before = _total(witness)
@@ -154,6 +220,13 @@ def _total(client: LoadClient) -> int:
     return next((int(line["acked"]) for line in reversed(client.lines) if line["event"] == "second"), 0)
 
 
-def _errors(client: LoadClient, name: str) -> bool | Pending:
-    errors: dict[str, int] = next((line["errors"] for line in reversed(client.lines) if line["event"] == "second"), {})
-    return any(name in error for error in errors) or Pending(f"errors so far: {errors}")
+def _errors(client: LoadClient) -> dict[str, int]:
+    return next((line["errors"] for line in reversed(client.lines) if line["event"] == "second"), {})
+
+
+def _rejected(client: LoadClient) -> int:
+    return sum(records for error, records in _errors(client).items() if "NOT_ENOUGH_RACKS" in error)
+
+
+def _more_rejected(client: LoadClient, before: int) -> bool | Pending:
+    return _rejected(client) > before or Pending(f"errors so far: {_errors(client)}")

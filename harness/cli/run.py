@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import sys
+from dataclasses import replace
 from pathlib import Path
 from typing import Annotated, Any, Literal
 
@@ -22,22 +23,34 @@ from harness.common.progress import Progress
 from harness.distribution.build import build
 from harness.network.link_measurement import DelaysNotHeld
 from harness.network.netns_support import attempt
-from harness.spec.cluster_spec import parse
 from harness.test_runner import test_stages
 from harness.test_runner.stage_list import plan_stages
 
 FAR_RACK, PAUSED_FOLLOWER = "far-rack", "paused-follower"
-# Of the outage of a trial run: as many nodes and records as its page needs.
-TRIAL = {"name": "outage", "racks": "a:2,b:2,c:1", "controllers": 1}
+# Of the outage of a trial run: as many records as its page needs.
 TRIAL_RATE = 30.0
 # As many rounds as a verdict needs, and as many records as a p99 needs.
 SHORT_ROUNDS, SHORT_SECONDS, SHORT_WARMUP = 6, 4.0, 15.0
+# Seconds of warm-up in turns that suffice without the optimizing compiler.
+QUICK_TURNS = 15.0
 
 
 def comparisons() -> tuple[Workload, Workload]:
     """acks=min.insync.replicas beside acks=all: with one rack far away, and with a follower that is paused."""
     paused = workload.load(PAUSED_FOLLOWER).changed(rounds=SHORT_ROUNDS, seconds=SHORT_SECONDS, warmup=SHORT_WARMUP)
     return workload.load(FAR_RACK), paused
+
+
+def on_jvm(given: Workload, jvm: Literal["quick", "full"]) -> Workload:
+    """The workload with those JVM flags.
+
+    The optimizing compiler needs several minutes at these rates, so `full` would still be compiling during the
+    measurement. With `quick`, compilation ends in the warm-up, and network delays dominate the latency either way.
+    """
+    turns = min(given.blocks.warmup_in_turns, QUICK_TURNS) if jvm == "quick" else given.blocks.warmup_in_turns
+    cluster = given.cluster.model_copy(update={"jvm": jvm})
+    blocks = given.blocks.model_copy(update={"warmup_in_turns": turns})
+    return given.model_copy(update={"cluster": cluster, "blocks": blocks})
 
 
 def compare(runs: Path, far: Workload, paused: Workload, progress: Progress) -> Path:
@@ -63,36 +76,38 @@ def run(
     block: BlockOption = None,
     warmup: WarmupOption = None,
     jvm: Annotated[
-        Literal["quick", "full"],
+        Literal["quick", "full"] | None,
         typer.Option(
             metavar="quick|full",
-            help="JVM flags for the latency comparison: full enables all JIT optimizations; quick is for a smoke test, "
-            "and also runs the outage with fewer nodes and records.",
+            help="JVM flags for the latency comparison: full enables all JIT optimizations and needs a --warmup of "
+            "several minutes; quick is for a smoke test, and also runs the outage with fewer records.",
+            show_default="the JVM flags of quick, and all records",
         ),
-    ] = "full",
+    ] = None,
 ) -> None:
     """Build, run the outage tests and the latency comparison on real clusters, and write the report."""
     from harness.benchmark.outage import Stretches, run_outage  # as in `compare`
 
-    def with_options(given: Workload) -> Workload:
-        compared = given.changed(rounds=rounds, seconds=block, warmup=warmup)
-        return compared.model_copy(update={"cluster": compared.cluster.model_copy(update={"jvm": jvm})})
-
-    far, paused = map(with_options, comparisons())
+    far, paused = (
+        on_jvm(w.changed(rounds=rounds, seconds=block, warmup=warmup), jvm or "quick") for w in comparisons()
+    )
     progress = ConsoleProgress()
     install([*BUILD, NETWORKS], progress)
     build(progress)
     folder = (results or results_folder()).resolve()
     plan = test_stages.total(test_stages.run(plan_stages(folder), folder / "logs", progress, extra=1))
-    trial: dict[str, Any] = {"spec": parse(TRIAL), "rate": TRIAL_RATE} if jvm == "quick" else {}
-    stretches = None if block is None else Stretches(*[block] * 4)
+    trial: dict[str, Any] = {"rate": TRIAL_RATE} if jvm == "quick" else {}
+    stretches = Stretches() if block is None else Stretches(*[block] * 4)
+    if warmup is not None:
+        stretches = replace(stretches, warm_up=min(warmup, stretches.warm_up))
     runs = [
         run_outage(report.runs_folder(), stretches=stretches, progress=progress, **trial),
         compare(report.runs_folder(), far, paused, progress),
     ]
     page = report.write(runs, to or output_root() / "build" / "report", progress)
     reported = json.loads(page.with_name("report.json").read_text(encoding="utf-8"))
-    for line in (reported["verdict"]["text"], *reported["headline"], *reported["promises"]):
+    outages = [part["outage"]["summary"] for part in reported["runs"] if part["outage"]]
+    for line in (reported["verdict"]["text"], *outages, *reported["headline"], *reported["promises"]):
         err.print(line, markup=False)
     report_failures(folder)
     err.print(f"outage plan: {plan}", markup=False)

@@ -9,7 +9,8 @@ import pytest
 
 from harness.benchmark import outage
 from harness.benchmark.cpu_usage import CpuTicks
-from harness.spec.cluster_spec import ClusterSpec
+from harness.cli.run import comparisons, on_jvm
+from harness.spec.cluster_spec import ClusterSpec, parse
 from harness.spec.replica_assignment import assignment
 from harness.spec.topology import plan
 
@@ -23,6 +24,20 @@ def test_replicas_of_an_outage_stay_in_their_racks_and_every_broker_leads() -> N
     for replicas in placed:
         assert len(set(replicas)) == 4
         assert racks[replicas[0]] != racks[replicas[1]], "the first two replicas must span both racks"
+
+
+def test_two_racks_are_lost_only_if_the_controller_quorum_survives() -> None:
+    assert outage.topic_racks(plan(parse(outage.THREE_RACKS))) == ("a", "b", "c")
+    assert outage.topic_racks(plan(parse({"racks": "a:2,b:2,c:2", "controllers": 3}))) == ("a", "b")
+    assert outage.topic_racks(plan(parse({"racks": "a:2,b:2", "controllers": 1}))) == ("a", "b")
+
+
+def test_only_the_quick_jvm_has_a_shorter_warm_up_in_the_main_job() -> None:
+    far, _ = comparisons()
+    quick = on_jvm(far, "quick")
+    assert on_jvm(far, "full") == far
+    assert quick.cluster.jvm == "quick" and 0 < quick.blocks.warmup_in_turns < far.blocks.warmup_in_turns
+    assert on_jvm(far.changed(rounds=None, seconds=None, warmup=2), "quick").blocks.warmup_in_turns == 0
 
 
 @pytest.mark.parametrize("sampled", [0, 200])
