@@ -41,7 +41,7 @@ def outage(data: dict[str, Any], name: str) -> Spec:
         _panel(120, "latency of acknowledged records, ms", [*around, *_latency(series, width)]),
     ]
     if span := charts.span_within(series["span"], end):
-        panels.append(_panel(60, "racks in the ISR, minimum over all partitions", [*around, _span(span, end)]))
+        panels.append(_panel(60, "fewest racks in any partition's ISR", [*around, _span(span, end)]))
     if events := charts.event_rows(data):
         panels.insert(0, _events(events, end))
     good = [row for row in records if row["outcome"] == legend("OK")]
@@ -84,7 +84,7 @@ def _spec(description: str, panels: Sequence[Spec]) -> Spec:
         "description": description,
         "config": _CONFIG,
         "vconcat": list(panels),
-        "spacing": 10,
+        "spacing": 14,
         "resolve": {"scale": {"color": "independent"}},
     }
 

@@ -89,7 +89,7 @@ def _warnings(run: Summary) -> list[str]:
         return ["No latency was measured, because no record was acknowledged.", *run.warnings]
     found = list(run.warnings)
     if run.records and (thin := [name for name, one_in in _TAILS.items() if run.records < one_in * _ENOUGH_BEYOND]):
-        found.append(f"{run.records:,} records are too few for a stable {' or '.join(thin)}.")
+        found.append(f"{run.records:,} records are too few for a stable {thin[0]}.")
     if len(run.intervals_ms) >= 3:
         first, later = run.intervals_ms[0], statistics.median(run.intervals_ms[1:])
         if first > _COLD_START * later and first > later + 1:

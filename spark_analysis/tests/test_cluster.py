@@ -127,22 +127,32 @@ def test_two_workers_read_and_write_an_object_store(
     look_at(submitted(url, tmp_path, object_store_settings(), *arguments), out, work)
 
 
-@pytest.mark.timeout(1200)
-@pytest.mark.variant
-def test_local_folders_and_the_python_of_the_workers_are_used_with_another_default_file_system(
-    store: str, cluster: tuple[str, list[Path]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    url, work = cluster
+@pytest.fixture
+def remote_default(store: str, monkeypatch: pytest.MonkeyPatch) -> dict[str, str]:
+    """The settings of a cluster whose default file system is the object store."""
     for name in [name for name in os.environ if name.startswith("AWS_")]:
         monkeypatch.setitem(_ENV, name, os.environ[name])
-    settings = object_store_settings() | {"spark.hadoop.fs.defaultFS": store}
+    return object_store_settings() | {"spark.hadoop.fs.defaultFS": store}
+
+
+@pytest.mark.timeout(1200)
+@pytest.mark.variant
+def test_local_folders_are_used_with_another_default_file_system(
+    remote_default: dict[str, str], cluster: tuple[str, list[Path]], tmp_path: Path
+) -> None:
+    url, work = cluster
     outage_run(tmp_path / "my runs" / "outage")
     out = tmp_path / "out"
-    look_at(submitted(url, tmp_path, settings, "report", "my runs/outage", "--out", str(out)), out, work)
+    look_at(submitted(url, tmp_path, remote_default, "report", "my runs/outage", "--out", str(out)), out, work)
     assert list((out / "tables" / "lost").glob("*.parquet")), "Spark wrote its table to the default file system"
-    # Unlike the report, the checker runs Python on the executors.
-    (tmp_path / WORKER_PYTHON_USED).unlink(missing_ok=True)
-    checked = submitted(url, tmp_path, settings, "check", str(SOAK), "--out", "checked")
+
+
+@pytest.mark.timeout(1200)
+@pytest.mark.variant
+def test_the_checker_runs_on_the_python_of_the_workers(
+    remote_default: dict[str, str], cluster: tuple[str, list[Path]], tmp_path: Path
+) -> None:
+    checked = submitted(cluster[0], tmp_path, remote_default, "check", str(SOAK), "--out", "checked")
     assert checked.returncode == 0, f"{checked.stdout[-2000:]}\n{checked.stderr[-4000:]}"
     assert (tmp_path / WORKER_PYTHON_USED).exists() and (tmp_path / "checked" / "check.json").exists()
 

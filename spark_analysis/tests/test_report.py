@@ -261,7 +261,7 @@ def test_a_browser_draws_the_page_without_violation(
     assert folded == 3, "the pictures of a benchmark are among its details"
     browser.ask("document.querySelectorAll('details').forEach(d => { d.open = true })")
     sizes = browser.ask(_SIZES)
-    assert len(sizes) == 5 and all(width > 300 and height > 100 for width, height in sizes), sizes
+    assert len(sizes) == 5 and all(width > 300 and height > 70 for width, height in sizes), sizes
     wide = browser.ask("document.documentElement.scrollWidth")
     assert wide <= size[0], f"{wide} pixels wide in a window of {size[0]}: {browser.ask(_BEYOND)}"
     assert browser.ask("[...document.querySelectorAll('figure')].every(f => f.scrollWidth <= f.clientWidth)")

@@ -8,7 +8,7 @@ function draw(figure) {
   for (const panel of spec.vconcat) panel.width = width;
   spec.config.legend.columns = Math.max(1, Math.floor(width / legendColumn));
   spec.config.legend.labelLimit = Math.min(width, legendColumn) - 20;
-  spec.config.title.limit = width + labels;
+  spec.config.title.limit = width;
   const place = document.createElement("div");
   place.className = "plot";
   figure.prepend(place);
