@@ -85,11 +85,14 @@ class Campaign:
         return replace(self, parts=tuple(parts))
 
 
-def load(name: str) -> Campaign:
-    """A shipped campaign or workload by name, or one in a file. Raises RackspanError (exit code 2)."""
+def load(name: str, model: type[Workload] = Workload) -> Campaign:
+    """A shipped campaign or workload by name, or one in a file; `model` is the kind of its workloads.
+
+    Raises RackspanError (exit code 2).
+    """
     path, data = workload.document(name)
     if not isinstance(data, dict) or "parts" not in data:
-        only = workload.checked(data, str(path))
+        only = workload.checked(data, str(path), model)
         return Campaign(only.name, (only,))
     file = validated(
         _File,
@@ -99,23 +102,26 @@ def load(name: str) -> Campaign:
         begin="begin with `apiVersion: rackspan/v1`, `name:` and `parts:`, as campaigns/near-far.yaml does",
         do="correct it; docs/reference/input-files.md describes the keys",
     )
-    parts = [(part.times, _part(path, data, number, part)) for number, part in enumerate(file.parts)]
+    parts = [(part.times, _part(path, data, number, part, model)) for number, part in enumerate(file.parts)]
     return Campaign(file.name, tuple(one for times, one in parts for _ in range(times)))
 
 
-def _part(campaign: Path, written: dict[str, Any], number: int, part: Part) -> Workload | Outage:
-    if part.scenario is not None:
-        return Outage()
+def _part(campaign: Path, written: dict[str, Any], number: int, part: Part, model: type[Workload]) -> Workload | Outage:
     where = f"parts.{number} of {campaign}"
     place = place_of(written, ["parts", number])
     line = f"line {place.line}: " if place else ""
+    if part.scenario is not None and model is not Workload:
+        observed = f"{line}no fault is injected into an existing cluster"
+        raise usage_error(f"{where} is not valid", observed=observed, do="remove it, or run without --bootstrap-server")
+    if part.scenario is not None:
+        return Outage()
     by_path = workload.is_yaml(Path(part.workload))
     path, data = workload.document(str(campaign.parent / part.workload) if by_path else part.workload)
     if isinstance(data, dict) and "parts" in data:
         raise usage_error(
             f"{where} is not valid", observed=f"{line}{path.name} is a campaign itself", do="list its workloads instead"
         )
-    base = workload.checked(data, str(path))  # says what is wrong with the file itself before any change
+    base = workload.checked(data, str(path), model)  # says what is wrong with the file itself before any change
     assert isinstance(data, dict)
     if part.modes:
         names = [mode.name for mode in base.modes]
@@ -127,7 +133,7 @@ def _part(campaign: Path, written: dict[str, Any], number: int, part: Part) -> W
         data = overlaid(data, {"modes": chosen})
     try:
         # Unlike part.change, the data of the file knows its lines.
-        return workload.checked(merged(data, written["parts"][number].get("change", {})), where)
+        return workload.checked(merged(data, written["parts"][number].get("change", {})), where, model)
     except RackspanError as e:
         raise usage_error(e.what, observed=e.observed, do=f"correct the part's changes to workload {base.name}") from e
 

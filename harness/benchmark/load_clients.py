@@ -8,11 +8,12 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
+from typing import Any, Protocol
 
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.node import KafkaNode
 from harness.common.errors import usage_error
+from harness.distribution.locate import Distribution
 from harness.load.client import LoadClient
 from harness.load.command import Produce, Read, java_command, load_jar
 from harness.load.process import LoadProcess
@@ -26,6 +27,18 @@ PRIORITY = -15
 def priority() -> int:
     """Niceness for a client that measures: raised where this user may, else 0. The brokers share its CPUs."""
     return PRIORITY if os.geteuid() == 0 else 0
+
+
+class ClientTarget(Protocol):
+    """A cluster as its clients need it."""
+
+    @property
+    def name(self) -> str:
+        """Its name in the run's events."""
+
+    @property
+    def distribution(self) -> Distribution:
+        """The distribution whose client library runs."""
 
 
 class LoadClients:
@@ -42,7 +55,7 @@ class LoadClients:
     def start(
         self,
         produce: Produce,
-        cluster: KafkaCluster,
+        cluster: ClientTarget,
         *,
         jvm: tuple[str, ...] = (),
         nice: int = 0,
@@ -74,7 +87,7 @@ class LoadClients:
     def _run_client(
         self,
         args: Sequence[str],
-        cluster: KafkaCluster,
+        cluster: ClientTarget,
         log: Path,
         *,
         jvm: tuple[str, ...],

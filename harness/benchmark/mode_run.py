@@ -25,29 +25,16 @@ _LONG_S = 1e7  # a client that counts needs no room for its records
 _ANSWERED_S = 120  # delivery.timeout.ms
 
 
-@dataclass(frozen=True)
-class ModeRun:
-    """A mode with the cluster it writes to and its clients, warm and paused while others are measured.
-
-    `topics` asks no broker that a fault takes away. The first of `clients` is measured; a second one is the
-    background producer.
-    """
+class ModeClients:
+    """A mode and its clients, on any cluster. The first client is measured; a second one is the background producer."""
 
     mode: Mode
-    cluster: KafkaCluster
-    topics: Topics
     clients: tuple[LoadClient, ...]
-    replicas: int
 
     @property
     def client(self) -> LoadClient:
         """The client that is measured."""
         return self.clients[0]
-
-    @property
-    def is_here(self) -> bool:
-        """True if its nodes are processes of this machine."""
-        return self.cluster.backend.name in _HERE
 
     def resume(self) -> None:
         """Lets its clients send."""
@@ -63,6 +50,25 @@ class ModeRun:
         """Waits until the paused clients have all their answers: the next mode must not share with their backlog."""
         for client in self.clients:
             _wait_answered(client)
+
+
+@dataclass(frozen=True)
+class ModeRun(ModeClients):
+    """A mode with the cluster it writes to and its clients, warm and paused while others are measured.
+
+    `topics` asks no broker that a fault takes away.
+    """
+
+    mode: Mode
+    cluster: KafkaCluster
+    topics: Topics
+    clients: tuple[LoadClient, ...]
+    replicas: int
+
+    @property
+    def is_here(self) -> bool:
+        """True if its nodes are processes of this machine."""
+        return self.cluster.backend.name in _HERE
 
     def swaps(self, from_ns: int, until_ns: int) -> int:
         """The number of swaps in the electable sets of its topics between two times, ns since the epoch."""
@@ -104,7 +110,7 @@ def start_mode(workload: Workload, mode: Mode, cluster: KafkaCluster, load: Load
                 do="check `topic.settings` of the workload and `topic` of the mode",
             ) from e
     leader = cluster.node(next(n.name for n in cluster.plan.brokers if n.id == replicas[0][0]))
-    jvm = (*_JVM[cluster.state.spec.jvm], _RAMP_HEAP if workload.ramp else _HEAP)
+    jvm = client_jvm(workload, cluster.state.spec.jvm)
     clients = tuple(
         load.start(produce, cluster, jvm=jvm, nice=priority(), beside=leader)
         for produce in producers(workload, mode, bootstrap, seed)
@@ -112,8 +118,16 @@ def start_mode(workload: Workload, mode: Mode, cluster: KafkaCluster, load: Load
     return ModeRun(mode, cluster, topics, clients, min(map(len, replicas)))
 
 
+def client_jvm(workload: Workload, kind: str) -> tuple[str, ...]:
+    """The JVM options of a load client; `kind` is quick or full."""
+    return (*_JVM[kind], _RAMP_HEAP if workload.ramp else _HEAP)
+
+
 def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list[Produce]:
     """The producer of a mode that is measured, and its background producer where it has one."""
+    # A partitioner has no effect on records that name their partition. All modes must spread their records alike.
+    given = (name for other in workload.modes for name in workload.load.settings | other.settings)
+    spread = "sticky" if any(name.startswith("partitioner.") for name in given) else "round-robin"
     measured = Produce(
         mode.name,
         bootstrap,
@@ -127,6 +141,7 @@ def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list
         acks=mode.acks,
         connections=workload.load.connections,
         unanswered_kib=workload.load.unanswered_kib,
+        spread=spread,
         start_paused=True,
         close_seconds=20,
         histogram=workload.record == "histogram",

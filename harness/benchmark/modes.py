@@ -29,6 +29,8 @@ def _reject_own(settings: dict[str, str]) -> dict[str, str]:
     for name in settings:
         if name == "acks":
             raise InvalidValue([name], "set `acks` as a key of each mode")
+        if name == "transactional.id":
+            raise InvalidValue([name], "the benchmark does not write in transactions")
         if name in _SET_BY_BENCHMARK:
             raise InvalidValue([name], "the benchmark sets this itself")
     return settings
@@ -115,4 +117,4 @@ class Mode(Strict):
         level = [] if self.level is None else [f"level {self.level}"]
         settings = [f"{k}={v}" for own in (self.topic, self.broker, self.settings) for k, v in own.items()]
         parts = [self.distribution, *level, f"acks={self.acks}", *settings]
-        return self.label or " ".join(parts)
+        return self.label or " ".join(filter(None, parts))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import random
 import time
 from collections.abc import Mapping, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +14,7 @@ from harness.benchmark.calm import wait_until_calm
 from harness.benchmark.cpu_usage import CpuTicks
 from harness.benchmark.earlier_runs import earlier_runs
 from harness.benchmark.load_clients import load_clients, priority
-from harness.benchmark.mode_run import ModeRun, start_mode
+from harness.benchmark.mode_run import ModeClients, ModeRun, start_mode
 from harness.benchmark.modes import ClusterKey
 from harness.benchmark.plan import fault_first, planned, take_turns, warmups
 from harness.benchmark.stalls import stall_seed, stalled
@@ -49,18 +49,13 @@ def run_bench(
     together. Raises RackspanError; the run folder is then marked failed.
     """
     progress = progress or Progress()
-    seed = random.SystemRandom().randrange(1 << 31) if seed is None else seed
-    given = {name for mode in workload.modes for name in workload.load.settings | mode.settings}
-    if foreign := sorted(given - kafka_settings.types("producer").keys()):
-        progress.note(f"warning: not known as producer settings, and passed on for plugins: {', '.join(foreign)}")
     kinds = list(dict.fromkeys(m.cluster_key for m in workload.modes))
     specs = {kind: cluster_spec(workload, *kind[:2], number, dict(kind[2])) for number, kind in enumerate(kinds)}
-    name, place = f"bench-{workload.name}", campaign or {}
-    plan = planned(workload, seed, earlier_runs(runs, name, str(place.get("id", ""))))
-    with RunFolder.create(runs, name, kind="bench", seed=seed, plan=plan) as run, ExitStack() as stack:
+    with create_run(runs, workload, seed, campaign, progress) as run, ExitStack() as stack:
+        seed = int(run.manifest["seed"])
         clusters = {kind: stack.enter_context(KafkaCluster.running(s, progress=progress)) for kind, s in specs.items()}
         run.update(
-            spec={**_reported(workload, clusters), "campaign": place},
+            spec={**_reported(workload, clusters), "campaign": campaign or {}},
             versions={k: v for (kind, *_), c in clusters.items() for k, v in c.distribution.versions(kind).items()},
             patches=list(dict.fromkeys(name for c in clusters.values() for name in c.distribution.patches)),
         )
@@ -71,16 +66,7 @@ def run_bench(
                 cluster.wait_in_sync()
         for cluster in clusters.values():
             cluster.progress = Progress()  # one line a block is enough
-        for places, seconds in warmups(workload):
-            sending = [mode_runs[place] for place in places]
-            named = "all modes" if len(sending) > 1 else sending[0].mode.shown
-            with progress.step(f"{named} warmed up for {seconds:.4g} s"):
-                _warm_up(run, sending, workload, seed, seconds)
-
-        def turn(block: int, number: int, mode: int) -> list[str]:
-            return _turn(run, workload, mode_runs[mode], block, number, seed, progress)
-
-        take_turns(workload.blocks, len(mode_runs), seed, turn)
+        measure(run, workload, mode_runs, seed, progress)
         with progress.step("clients stopped"):
             load.stop()
         if workload.oracle:
@@ -88,6 +74,35 @@ def run_bench(
                 for cluster in clusters.values():
                     _collect(run, cluster, [m for m in mode_runs if m.cluster is cluster])
     return run.path
+
+
+def create_run(
+    runs: Path, workload: Workload, seed: int | None, campaign: dict[str, Any] | None, progress: Progress
+) -> RunFolder:
+    """Creates the run folder with the plan of the benchmark, and with a random seed if none is given."""
+    seed = random.SystemRandom().randrange(1 << 31) if seed is None else seed
+    given = {name for mode in workload.modes for name in workload.load.settings | mode.settings}
+    if foreign := sorted(given - kafka_settings.types("producer").keys()):
+        progress.note(f"warning: not known as producer settings, and passed on for plugins: {', '.join(foreign)}")
+    name = f"bench-{workload.name}"
+    plan = planned(workload, seed, earlier_runs(runs, name, str((campaign or {}).get("id", ""))))
+    return RunFolder.create(runs, name, kind="bench", seed=seed, plan=plan)
+
+
+def measure(
+    run: RunFolder, workload: Workload, mode_runs: Sequence[ModeClients], seed: int, progress: Progress
+) -> None:
+    """Warms the modes up and runs all rounds. Faults and broker measurements apply only to a `ModeRun`."""
+    for places, seconds in warmups(workload):
+        sending = [mode_runs[place] for place in places]
+        named = "all modes" if len(sending) > 1 else sending[0].mode.shown
+        with progress.step(f"{named} warmed up for {seconds:.4g} s"):
+            _warm_up(run, sending, workload, seed, seconds)
+
+    def turn(block: int, number: int, mode: int) -> list[str]:
+        return _turn(run, workload, mode_runs[mode], block, number, seed, progress)
+
+    take_turns(workload.blocks, len(mode_runs), seed, turn)
 
 
 def cluster_spec(
@@ -132,7 +147,7 @@ def _reported(workload: Workload, clusters: Mapping[ClusterKey, KafkaCluster]) -
     }
 
 
-def _warm_up(run: RunFolder, mode_runs: list[ModeRun], workload: Workload, seed: int, seconds: float) -> None:
+def _warm_up(run: RunFolder, mode_runs: list[ModeClients], workload: Workload, seed: int, seconds: float) -> None:
     """The modes at once: compiled code and filled caches are wanted here, not numbers. A closed loop goes as fast as it
     is going to be measured: what it cannot send leaves no backlog. Followers are stalled as they will be.
     """
@@ -143,7 +158,7 @@ def _warm_up(run: RunFolder, mode_runs: list[ModeRun], workload: Workload, seed:
             mode_run.client.set_rate(rates[-1])
         mode_run.resume()
     with ExitStack() as stack:
-        for cluster in {m.mode.cluster_key: m.cluster for m in mode_runs}.values():
+        for cluster in {m.mode.cluster_key: m.cluster for m in mode_runs if isinstance(m, ModeRun)}.values():
             stack.enter_context(stalled(cluster, workload.stalls, stall_seed(seed, 0, "warmup")))
         pause(seconds)
     for mode_run in mode_runs:
@@ -156,24 +171,26 @@ def _warm_up(run: RunFolder, mode_runs: list[ModeRun], workload: Workload, seed:
 
 
 def _turn(
-    run: RunFolder, workload: Workload, mode_run: ModeRun, number: int, pair: int, seed: int, progress: Progress
+    run: RunFolder, workload: Workload, mode_run: ModeClients, number: int, pair: int, seed: int, progress: Progress
 ) -> list[str]:
     """Returns why the block is invalid."""
     mode, plan = mode_run.mode, workload.blocks
-    mode_run.cluster.backend.enter()
+    own = _on_own_cluster(mode_run)
+    if own:
+        own.cluster.backend.enter()
     data = {"block": number, "pair": pair, "mode": mode.shown, "role": mode.recorded_role, "producer": mode.name}
     total = plan.rounds * len(workload.modes)
     place = f"block {number + 1} of {total}" if number < total else f"block {number + 1}, replacing an invalid one"
     with progress.step(f"{place}, round {pair + 1}: {mode.shown}"):
         mode_run.resume()
         pause(plan.settle)
-        data |= _links(mode_run.cluster)
+        data |= _links(own.cluster) if own else {}
         if workload.ramp is not None:
             invalid = _ramp(run, workload, workload.ramp, mode_run, data, seed)
-        elif workload.fault is None:
+        elif workload.fault is None or own is None:
             invalid = _quiet(run, workload, mode_run, data, seed)
         elif fault_first(pair, seed):
-            invalid = _broken(run, workload, workload.fault, mode_run, data, seed)
+            invalid = _broken(run, workload, workload.fault, own, data, seed)
             _rest(workload, mode_run)
             mode_run.resume()
             pause(plan.settle)
@@ -181,24 +198,28 @@ def _turn(
         else:
             invalid = _quiet(run, workload, mode_run, data, seed)
             pause(plan.settle)  # what was due last in the part above has its answer before something breaks
-            invalid = invalid + _broken(run, workload, workload.fault, mode_run, data, seed)
+            invalid = invalid + _broken(run, workload, workload.fault, own, data, seed)
         _rest(workload, mode_run)
     for reason in dict.fromkeys(invalid):
         progress.note(f"  invalid: {reason}")
     return invalid
 
 
-def _quiet(run: RunFolder, workload: Workload, mode_run: ModeRun, data: dict[str, Any], seed: int) -> list[str]:
+def _on_own_cluster(mode_run: ModeClients) -> ModeRun | None:
+    return mode_run if isinstance(mode_run, ModeRun) else None
+
+
+def _quiet(run: RunFolder, workload: Workload, mode_run: ModeClients, data: dict[str, Any], seed: int) -> list[str]:
     part = {**data, "part": "quiet"}
     invalid: list[str] = _part(run, workload, mode_run, part, workload.blocks.seconds, seed)["invalid"]
     return invalid
 
 
-def _rest(workload: Workload, mode_run: ModeRun) -> None:
+def _rest(workload: Workload, mode_run: ModeClients) -> None:
     """Pauses the mode; everything has its answer, and what was broken is as before."""
     mode_run.pause()
     mode_run.wait_answered()
-    if workload.fault is not None:
+    if workload.fault is not None and isinstance(mode_run, ModeRun):
         _healed(workload, mode_run)
 
 
@@ -224,7 +245,7 @@ def _healed(workload: Workload, mode_run: ModeRun) -> None:
 
 
 def _ramp(
-    run: RunFolder, workload: Workload, ramp: Ramp, mode_run: ModeRun, data: dict[str, Any], seed: int
+    run: RunFolder, workload: Workload, ramp: Ramp, mode_run: ModeClients, data: dict[str, Any], seed: int
 ) -> list[str]:
     """One rate after the other, until one is beyond what the mode can do. Returns why any of them is invalid."""
     first: dict[str, Any] = {}
@@ -245,25 +266,27 @@ def _ramp(
 def _part(
     run: RunFolder,
     workload: Workload,
-    mode_run: ModeRun,
+    mode_run: ModeClients,
     data: dict[str, Any],
     seconds: float,
     seed: int,
     first: dict[str, Any] | None = None,
 ) -> dict[str, Any]:
     """Measures for so long; returns what was observed. `first` is what was observed at a ramp's first rate."""
-    pids, brokers = mode_run.pids(), mode_run.broker_pids()
+    own = _on_own_cluster(mode_run)
+    pids, brokers = (own.pids(), own.broker_pids()) if own else (None, [])
     before = CpuTicks.now(pids)
     begun_ns = run.event("phase", "block", "begin", data)
     begun = mode_run.client.begin(f"{data['block']}/{data['part']}")
-    with stalled(mode_run.cluster, workload.stalls, stall_seed(seed, data["pair"], data["part"])) as stalls:
+    drawn = stall_seed(seed, data["pair"], data["part"])
+    with stalled(own.cluster, workload.stalls, drawn) if own else nullcontext(dict[str, Any]()) as stalls:
         pause(seconds)
     after = CpuTicks.now(pids)
     observed: dict[str, Any] = {**before.until(after), **stalls}
     if brokers:
         observed["brokers_cpu_s"] = before.seconds_of(brokers, after)
-    if data["part"] == "fault":
-        observed |= {"isr": mode_run.topics.in_sync(mode_run.mode.name), "replicas": mode_run.replicas}
+    if own and data["part"] == "fault":
+        observed |= {"isr": own.topics.in_sync(own.mode.name), "replicas": own.replicas}
     ended = mode_run.client.end()
     ended_mono_ns = time.monotonic_ns()  # counting swaps reads the metadata log, which is no part of the block
     took, acked = (ended["mono_ns"] - begun["mono_ns"]) / 1e9, ended["acked"] - begun["acked"]
@@ -271,8 +294,8 @@ def _part(
     if workload.ramp is not None:
         observed["p99_us"] = ended["p99_us"]
         observed["beyond"] = beyond(workload.ramp, workload.limits, data["rate"], observed, first or observed)
-    if workload.counts_swaps:
-        observed["swaps"] = mode_run.swaps(begun_ns, begun_ns + round(seconds * 1e9))
+    if own and workload.counts_swaps:
+        observed["swaps"] = own.swaps(begun_ns, begun_ns + round(seconds * 1e9))
     observed["invalid"] = reasons(workload, data | observed)
     observed["saturated"] = saturated(workload.limits, observed)
     run.event("phase", "block", "end", {**data, **observed}, mono_ns=ended_mono_ns)

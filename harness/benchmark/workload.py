@@ -312,15 +312,17 @@ def is_yaml(path: Path) -> bool:
     return path.suffix.lower() in (".yaml", ".yml")
 
 
-def checked(data: object, where: str) -> Workload:
+def checked(data: object, where: str, model: type[Workload] = Workload) -> Workload:
     """The workload that a file or a part of a campaign describes. Raises RackspanError (exit code 2)."""
+    no_cluster = model is Workload and isinstance(data, dict) and "cluster" not in data
+    fix = "add a `cluster`, or name an existing one with --bootstrap-server" if no_cluster else "correct it"
     return validated(
-        Workload,
+        model,
         data,
         where=where,
         what="workload",
         begin="begin with `apiVersion: rackspan/v1`, `name:` and `cluster:`, as the files in campaigns/ do",
-        do="correct it; docs/reference/input-files.md describes the keys",
+        do=f"{fix}; docs/reference/input-files.md describes the keys",
     )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Annotated, Any
+from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
@@ -13,14 +13,21 @@ from harness.backends import BACKENDS
 from harness.benchmark import campaign as campaigns
 from harness.benchmark import workload as workloads
 from harness.benchmark.campaign import Campaign, Outage
+from harness.benchmark.existing_workload import ExistingWorkload
 from harness.benchmark.workload import Workload
 from harness.cli import report
 from harness.cli.options import BlockOption, ReportFolderOption, RoundsOption, WarmupOption
 from harness.cli.output import ConsoleProgress, err, out
-from harness.cli.system_packages import JAVA, NETWORKS, install
-from harness.common.errors import Exit, RackspanError
+from harness.cli.system_packages import BUILD, JAVA, NETWORKS, install
+from harness.common.errors import Exit, RackspanError, usage_error
 from harness.common.paths import output_root
+from harness.distribution.build import gradle
+from harness.distribution.locate import find
+from harness.load.command import load_jar
 from harness.spec.cluster_spec import parse
+
+if TYPE_CHECKING:
+    from harness.benchmark.existing_cluster import ExistingCluster
 
 
 def complete_workload(incomplete: str) -> list[str]:
@@ -48,13 +55,33 @@ def bench(
         int | None,
         typer.Option(metavar="NUMBER", help="Random seed for the order of the modes.", show_default="random"),
     ] = None,
+    bootstrap_server: Annotated[
+        str | None,
+        typer.Option(
+            metavar="HOST:PORT",
+            help="Measure this existing cluster, on temporary topics and without faults.",
+            show_default="a new cluster",
+        ),
+    ] = None,
+    command_config: Annotated[
+        Path | None,
+        typer.Option(
+            metavar="FILE",
+            help="Client properties for the existing cluster, such as TLS and SASL, as for Kafka's tools.",
+            show_default="none",
+        ),
+    ] = None,
 ) -> None:
     """Benchmark producer modes on a real cluster, in alternating blocks, and write a report."""
-    chosen = campaigns.load(workload).changed(rounds=rounds, seconds=block, warmup=warmup).on(backend)
+    target = _existing(bootstrap_server, command_config, backend)
+    chosen = campaigns.load(workload, ExistingWorkload if target else Workload)
+    chosen = chosen.changed(rounds=rounds, seconds=block, warmup=warmup).on(backend)
     progress = ConsoleProgress()
     backends = {part.backend if isinstance(part, Outage) else part.cluster.backend for part in chosen.parts}
     install([JAVA, *([NETWORKS] if "netns" in backends else [])], progress)
-    runs, failed = _parts(chosen, seed, progress)
+    if target:
+        _build_clients(progress)
+    runs, failed = _parts(chosen, seed, progress, target)
     for line in failed:
         err.print(f"not measured: {line}", markup=False)
     page = report.write(runs, to or output_root() / "build" / "bench" / chosen.name, progress)
@@ -63,11 +90,44 @@ def bench(
     for line in [*lines, *(line for trials in reported["trials"] for line in trials["findings"])]:
         err.print(line, markup=False)
     out.print(str(page), markup=False)
+    if target and target.left:
+        raise RackspanError(
+            "the benchmark could not delete its topics",
+            observed="; ".join(f"{name}: {reason}" for name, reason in target.left.items()),
+            do="delete them with `kafka-topics.sh --delete`",
+        )
     if failed:
         raise typer.Exit(Exit.FAILED)
 
 
-def _parts(chosen: Campaign, seed: int | None, progress: ConsoleProgress) -> tuple[list[Path], list[str]]:
+def _existing(bootstrap: str | None, command_config: Path | None, backend: str | None) -> ExistingCluster | None:
+    """The cluster that the options name, if any. Raises RackspanError (exit code 2)."""
+    if bootstrap is None:
+        if command_config is not None:
+            observed = "no --bootstrap-server"
+            raise usage_error("--command-config needs an existing cluster", observed=observed, do="give both options")
+        return None
+    if backend is not None:
+        observed = "--backend together with --bootstrap-server"
+        raise usage_error("an existing cluster has no backend", observed=observed, do="remove one of the options")
+    from harness.benchmark.existing_cluster import ExistingCluster  # here: every command would wait for this import
+
+    return ExistingCluster(bootstrap, command_config)
+
+
+def _build_clients(progress: ConsoleProgress) -> None:
+    """Builds the clients for an existing cluster if they are missing. This compiles no broker."""
+    try:
+        find("stock")
+        load_jar()
+    except RackspanError:
+        install(BUILD, progress)
+        gradle(["stockDist", "loadClient"], "build: stock distribution, load client", progress)
+
+
+def _parts(
+    chosen: Campaign, seed: int | None, progress: ConsoleProgress, target: ExistingCluster | None = None
+) -> tuple[list[Path], list[str]]:
     """Runs every part, also after one that fails; returns the run folders of those that ended, and the errors of the
     others.
 
@@ -83,7 +143,7 @@ def _parts(chosen: Campaign, seed: int | None, progress: ConsoleProgress) -> tup
         try:
             # Trials of one workload must not all have the same order.
             own = None if seed is None else seed + chosen.parts[: number - 1].count(part)
-            runs.append(_run(part, own, place, progress))
+            runs.append(_run(part, own, place, progress, target))
         except RackspanError as e:
             failures.append((part.name, e))
     if not runs:
@@ -91,10 +151,20 @@ def _parts(chosen: Campaign, seed: int | None, progress: ConsoleProgress) -> tup
     return runs, [f"{name}: {e.brief}" for name, e in failures]
 
 
-def _run(part: Workload | Outage, seed: int | None, campaign: dict[str, Any], progress: ConsoleProgress) -> Path:
+def _run(
+    part: Workload | Outage,
+    seed: int | None,
+    campaign: dict[str, Any],
+    progress: ConsoleProgress,
+    target: ExistingCluster | None,
+) -> Path:
+    from harness.benchmark.existing_cluster import run_existing
     from harness.benchmark.outage import Stretches, run_outage
     from harness.benchmark.run import run_bench  # here: every command would wait for this import
 
+    if isinstance(part, ExistingWorkload):
+        assert target is not None
+        return run_existing(report.runs_folder(), part, target, seed=seed, campaign=campaign, progress=progress)
     if isinstance(part, Workload):
         return run_bench(report.runs_folder(), part, seed=seed, campaign=campaign, progress=progress)
     spec = parse({"name": part.name, "backend": part.backend})

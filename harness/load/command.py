@@ -44,7 +44,8 @@ class Produce:
     write pause, resume and stop lines to stdin. `histogram`: records are counted instead of kept, in windows that the
     caller names. `consume`: the process reads the topic as well, from the end that it had before the first record.
     `transaction_records`: records come in transactions of so many each, with the producer's name as transactional id;
-    `abort_every`: every so many of them are aborted.
+    `abort_every`: every so many of them are aborted. `command_config`: a file of client properties, which may be
+    secret; the other values take precedence over it.
     """
 
     producer: str
@@ -75,6 +76,7 @@ class Produce:
     transaction_records: int | None = None
     abort_every: int | None = None
     properties: Mapping[str, str] = field(default_factory=dict)
+    command_config: Path | None = None
 
     @property
     def consumed(self) -> Path:
@@ -111,6 +113,7 @@ class Produce:
             "consume": "yes" if self.consume else None,
             "transaction-records": self.transaction_records,
             "abort-every": self.abort_every,
+            "command-config": self.command_config,
         }
         return ["produce", *_flags(options), *_properties(self.properties)]
 

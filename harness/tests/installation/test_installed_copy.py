@@ -1,4 +1,4 @@
-"""A user who has only the wheel runs the main job, a test of their own and a custom broker."""
+"""A user who has only the wheel runs the main job, a test of their own, a comparison and a custom broker."""
 
 # mypy: allow-untyped-defs, allow-untyped-calls
 
@@ -12,6 +12,7 @@ import pytest
 from harness.common.paths import project_root
 from harness.test_runner.stage_list import SHORT
 from harness.tests.support.installed_copy import InstalledCopy, build_wheel
+from harness.tests.support.own_workload import BRIEF, write_documented_workload
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(3600)]
 
@@ -50,6 +51,18 @@ def test_a_test_of_the_user_runs_on_real_brokers(installed):
     page = (project_root() / "docs" / "own-work.md").read_text()
     (installed.work / "own_test.py").write_text(page.split("```python")[1].split("```")[0])
     assert succeed(installed, "test", "own_test.py").startswith("1 passed, 0 failed")
+
+
+def test_two_producer_settings_are_compared_on_a_cluster_of_the_user(installed):
+    write_documented_workload(installed.work)
+    address = succeed(
+        installed, "up", "--name", "own", "--racks", "a:1", "--controllers", "1", "--distribution", "stock"
+    )
+    try:
+        page = Path(succeed(installed, "bench", "linger.yaml", "--bootstrap-server", address, *BRIEF))
+    finally:
+        succeed(installed, "down", "own")
+    assert page == installed.work / "build" / "bench" / "linger" / "report.html" and "linger.ms=20" in page.read_text()
 
 
 def test_a_custom_broker_has_its_patch_and_its_name(installed):

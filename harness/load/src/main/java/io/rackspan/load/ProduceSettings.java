@@ -7,6 +7,7 @@ import net.sourceforge.argparse4j.inf.Namespace;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Properties;
 
@@ -14,7 +15,7 @@ import java.util.Properties;
 record ProduceSettings(String producer, String topic, Path out, Path stopFile, double rate, double duration,
                        boolean poisson, long seed, int size, int connections, boolean closedLoop, String spread, double readySeconds,
                        double closeSeconds, boolean control, boolean startPaused, boolean histogram, boolean consume,
-                       int transactionRecords, int abortEvery, Properties kafka) {
+                       int transactionRecords, int abortEvery, Properties kafka, CommandConfig commandConfig) {
 
     static final int MAX_PRODUCER_NAME = 31;
     private static final int MAX_CONNECTIONS = 100;
@@ -92,16 +93,18 @@ record ProduceSettings(String producer, String topic, Path out, Path stopFile, d
             .help("The producer's delivery.timeout.ms.");
         parser.addArgument("--request-timeout-ms").metavar("MS").help("The producer's request.timeout.ms.");
         OptionTypes.addProperty(parser);
+        CommandConfig.addOption(parser);
     }
 
-    static ProduceSettings of(Namespace options, ArgumentParser parser) throws ArgumentParserException {
+    static ProduceSettings of(Namespace options, ArgumentParser parser) throws ArgumentParserException, IOException {
+        CommandConfig file = CommandConfig.of(options);
         ProduceSettings settings = new ProduceSettings(options.getString("producer"), options.getString("topic"),
             options.get("out"), options.get("stop_file"), options.getDouble("rate"), options.getDouble("duration"),
             options.getString("arrivals").equals("poisson"), options.getLong("seed"), options.getInt("size"), options.getInt("connections"), options.get("unanswered_kib") != null,
             options.getString("spread"), options.getDouble("ready_seconds"), options.getDouble("close_seconds"),
             options.getString("control").equals("stdin"), options.getString("start").equals("paused"),
             options.getString("record").equals("histogram"), options.getString("consume").equals("yes"),
-            orZero(options.getInt("transaction_records")), orZero(options.getInt("abort_every")), kafka(options));
+            orZero(options.getInt("transaction_records")), orZero(options.getInt("abort_every")), kafka(options, file), file);
         int least = Payload.minimumSize(settings.producer);
         if (settings.size < least) {
             throw new ArgumentParserException("argument --size: observed " + settings.size + "; a record of producer "
@@ -130,10 +133,10 @@ record ProduceSettings(String producer, String topic, Path out, Path stopFile, d
         return value == null ? 0 : value;
     }
 
-    private static Properties kafka(Namespace options) {
-        Properties p = new Properties();
+    private static Properties kafka(Namespace options, CommandConfig file) {
+        Properties p = file.all();
         p.put(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG, options.getString("bootstrap"));
-        p.put(ProducerConfig.CLIENT_ID_CONFIG, "load-" + options.getString("producer"));
+        p.putIfAbsent(ProducerConfig.CLIENT_ID_CONFIG, "load-" + options.getString("producer"));
         p.put(ProducerConfig.KEY_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class.getName());
         p.put(ProducerConfig.VALUE_SERIALIZER_CLASS_CONFIG, ByteArraySerializer.class.getName());
         p.put(ProducerConfig.ACKS_CONFIG, options.getString("acks"));

@@ -73,9 +73,9 @@ final class Tail implements AutoCloseable {
     }
 
     private void follow() {
-        Properties p = new Properties();
+        Properties p = settings.commandConfig().connection();
         p.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, settings.kafka().get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG));
-        p.put(ConsumerConfig.CLIENT_ID_CONFIG, "tail-" + settings.producer());
+        p.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, "tail-" + settings.producer());
         p.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
         p.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
         p.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.load;
+
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.CreateTopicsResult;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
+
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * The topics that this process has created; it deletes no others. The cluster places the first one. The others get
+ * the same replicas and leaders, so that a comparison of two topics does not compare brokers.
+ */
+final class OwnTopics {
+
+    private static final long VISIBLE_NS = TimeUnit.SECONDS.toNanos(30);
+    private static final long RETRY_MS = 100;
+    private static final Set<String> ACKS_SETTINGS =
+        Set.of("min.insync.replicas", "min.insync.racks", "acks.all.scope");
+
+    private final Admin admin;
+    private final Set<String> names = new LinkedHashSet<>();
+    private final Map<Integer, List<Integer>> assignment = new TreeMap<>();
+
+    OwnTopics(Admin admin) {
+        this.admin = admin;
+    }
+
+    /** Creates a topic; returns the replicas of its partitions and the settings that define an acknowledgement. */
+    synchronized Map<String, Object> create(String name, int partitions, short replicas, Map<String, String> settings)
+        throws ExecutionException, InterruptedException {
+        NewTopic topic = assignment.isEmpty()
+            ? new NewTopic(name, partitions, replicas) : new NewTopic(name, assignment);
+        CreateTopicsResult result = admin.createTopics(List.of(topic.configs(settings)));
+        try {
+            result.all().get();
+        } catch (ExecutionException e) {
+            // After a timeout the topic may exist. After a refusal, a topic of that name is somebody else's.
+            if (e.getCause() instanceof RetriableException) {
+                names.add(name);
+            }
+            throw e;
+        }
+        names.add(name);
+        for (TopicPartitionInfo partition : partitions(name)) {
+            assignment.put(partition.partition(), partition.replicas().stream().map(Node::id).toList());
+        }
+        return Map.of("replicas", List.copyOf(assignment.values()), "settings", acksSettings(result, name));
+    }
+
+    /** Deletes the topics; returns those that may be left, each with the description of its error. */
+    synchronized Map<String, String> deleteAll(Function<Throwable, String> describe) throws InterruptedException {
+        Map<String, String> left = new TreeMap<>();
+        for (Map.Entry<String, KafkaFuture<Void>> deleted : admin.deleteTopics(names).topicNameValues().entrySet()) {
+            try {
+                deleted.getValue().get();
+            } catch (ExecutionException e) {
+                if (!(e.getCause() instanceof UnknownTopicOrPartitionException)) {
+                    left.put(deleted.getKey(), describe.apply(e.getCause()));
+                }
+            }
+        }
+        return left;
+    }
+
+    /** Describes a new topic, of which a broker may not have heard yet. */
+    private List<TopicPartitionInfo> partitions(String name) throws ExecutionException, InterruptedException {
+        long until = System.nanoTime() + VISIBLE_NS;
+        while (true) {
+            try {
+                return admin.describeTopics(List.of(name)).allTopicNames().get().get(name).partitions();
+            } catch (ExecutionException e) {
+                if (!(e.getCause() instanceof UnknownTopicOrPartitionException) || System.nanoTime() > until) {
+                    throw e;
+                }
+                Thread.sleep(RETRY_MS);
+            }
+        }
+    }
+
+    /** Empty for a user who may not read the settings of the topic. */
+    private static Map<String, String> acksSettings(CreateTopicsResult result, String name)
+        throws ExecutionException, InterruptedException {
+        Map<String, String> found = new TreeMap<>();
+        try {
+            for (ConfigEntry entry : result.config(name).get().entries()) {
+                if (entry.value() != null && ACKS_SETTINGS.contains(entry.name())) {
+                    found.put(entry.name(), entry.value());
+                }
+            }
+        } catch (ExecutionException e) {
+            if (!(e.getCause() instanceof AuthorizationException)) {
+                throw e;
+            }
+        }
+        return found;
+    }
+}
