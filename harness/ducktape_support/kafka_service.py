@@ -12,7 +12,6 @@ from itertools import count
 from pathlib import Path
 from typing import Any
 
-from ducktape.services.service import Service
 from ducktape.tests.test_context import TestContext
 
 from harness.backends.local import LocalHost
@@ -25,6 +24,7 @@ from harness.cluster.waits import READY_SECONDS
 from harness.common.errors import RackspanError
 from harness.common.progress import Progress, Update
 from harness.common.wait import Pending, wait_for
+from harness.ducktape_support import machines
 from harness.ducktape_support.end_checks import (
     ALLOWED,
     LOG_FILES,
@@ -34,9 +34,9 @@ from harness.ducktape_support.end_checks import (
     shut_down,
     written_since,
 )
-from harness.ducktape_support.rack_cluster import nodes_by_type
 from harness.ducktape_support.reuse import made_reusable
 from harness.ducktape_support.shared_clusters import SharedCluster, SharedClusters
+from harness.ducktape_support.slot_service import SlotService
 from harness.hosts.host import Output, Process, ProcessState, exports
 from harness.recording.log_errors import Allowed, summary
 from harness.recording.metrics import Sample, scrape, total
@@ -67,12 +67,15 @@ class LoggedProgress(Progress):
         self._logger.info("%s", text)
 
 
-class KafkaRacks(Service):  # type: ignore[misc]  # ducktape has no types
+class KafkaRacks(SlotService):
     """One cluster; `kafka` is it once started. Counters count from that moment on, and so do the logs.
 
     A `shared` one is given back by `end`, as it was at first, and then serves another test of the session. One that is
     not, and each of a test that runs outside of a session, is this test's own; its name carries this process' id, so
     that a later session knows it for a left-over.
+
+    If the test has machines from a cluster file, the cluster runs on them, unless its spec or the globals name a
+    backend.
     """
 
     logs = {  # noqa: RUF012  # ducktape reads a class attribute
@@ -81,7 +84,9 @@ class KafkaRacks(Service):  # type: ignore[misc]  # ducktape has no types
     }
 
     def __init__(self, context: Any, spec: ClusterSpec, allowed: Sequence[Allowed] = (), shared: bool = False) -> None:
-        self.spec = _on(spec, context.globals, f"test-{os.getpid()}-{next(_numbers)}")
+        placed = "backend" in spec.model_fields_set or "backend" in context.globals
+        self._machines = [] if placed else machines.reserve(context.cluster, spec)
+        self.spec = _on(spec, context.globals, machines.hosts(self._machines), f"test-{os.getpid()}-{next(_numbers)}")
         self.plan = plan(self.spec)
         self.allowed = (*ALLOWED, *allowed)
         self._kafka: KafkaCluster | None = None
@@ -92,7 +97,7 @@ class KafkaRacks(Service):  # type: ignore[misc]  # ducktape has no types
         self._marks: Marks = {}
         self._counters: dict[tuple[str, str, frozenset[tuple[str, str]]], float] = {}
         self._counted: dict[str, Process | None] = {}
-        super().__init__(context, cluster_spec=nodes_by_type(n.rack for n in self.plan.nodes))
+        super().__init__(context, [n.rack for n in self.plan.nodes])
 
     @property
     def kafka(self) -> KafkaCluster:
@@ -131,6 +136,15 @@ class KafkaRacks(Service):  # type: ignore[misc]  # ducktape has no types
             self._clusters.discard(self._shared)
         elif not self._over:
             remove(self.spec.name)
+
+    def free(self) -> None:
+        """Returns the slots and the machines to their clusters."""
+        super().free()
+        self._free_machines()
+
+    def _free_machines(self) -> None:
+        while self._machines:
+            self.context.cluster.free(self._machines.pop()[0])
 
     def _take(self, clusters: SharedClusters) -> None:
         shared = clusters.take(self.spec, self.context.test_id)
@@ -265,6 +279,7 @@ class KafkaRacks(Service):  # type: ignore[misc]  # ducktape has no types
         if reason:
             self.logger.info("the cluster is shut down: %s", reason)
             wrong = shut_down(self.kafka) + self._errors()
+            self._free_machines()
         assert not wrong, f"cluster {self.kafka.name} failed its final checks: " + "; ".join(wrong)
 
     def _given_back(self) -> str:
@@ -312,9 +327,11 @@ def _series(s: Sample) -> tuple[str, str, frozenset[tuple[str, str]]]:
     return (s.node, s.name, frozenset(s.labels.items()))
 
 
-def _on(spec: ClusterSpec, wanted: Mapping[str, Any], name: str) -> ClusterSpec:
-    """The spec under that name, on the backend that the globals of the session name. Raises RackspanError."""
+def _on(spec: ClusterSpec, wanted: Mapping[str, Any], hosts: Sequence[inventory.Machine], name: str) -> ClusterSpec:
+    """The spec under that name, on these hosts or else on the backend that the globals name. Raises RackspanError."""
     data = spec.model_dump(exclude_unset=True) | {"name": name, "backend": wanted.get("backend", spec.backend)}
+    if hosts:
+        data |= {"backend": "ssh", "hosts": [host.model_dump() for host in hosts]}
     if "inventory" in wanted:
         data["hosts"] = inventory.load(Path(wanted["inventory"]))
     return parse(data, where="the cluster of the test")

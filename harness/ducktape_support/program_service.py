@@ -11,24 +11,23 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from ducktape.services.service import Service
-
 from harness.common.errors import Exit, RackspanError
 from harness.common.process_tree import end_with_parent
 from harness.common.wait import Pending, wait_for
-from harness.ducktape_support.rack_cluster import CLIENT, nodes_by_type
+from harness.ducktape_support.rack_cluster import CLIENT
+from harness.ducktape_support.slot_service import SlotService
 
 ENDED = (0, 128 + signal.SIGTERM)  # exit codes of a JVM that was asked to end
 END_SECONDS = 90
 
 
-class ProgramService(Service):  # type: ignore[misc]  # ducktape has no types
+class ProgramService(SlotService):
     """One program in a folder of its own; what it prints is collected."""
 
     logs = {"log": {"path": "program.log", "collect_default": True}}  # noqa: RUF012  # ducktape reads a class attribute
 
     def __init__(self, context: Any, name: str) -> None:
-        super().__init__(context, cluster_spec=nodes_by_type([CLIENT]))
+        super().__init__(context, [CLIENT])
         self.name = name
         self.folder = Path(self.local_scratch_dir)
         self.log = self.folder / str(self.logs["log"]["path"])

@@ -7,13 +7,14 @@ machine; which address and folder it has is settled when a service brings its no
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
 from ducktape.cluster.cluster import Cluster
 from ducktape.cluster.cluster_node import ClusterNode
 from ducktape.cluster.cluster_spec import ClusterSpec as NodesSpec
+from ducktape.cluster.json import JsonCluster
 from ducktape.cluster.node_container import NodeContainer
 from ducktape.cluster.node_spec import NodeSpec
 
@@ -27,13 +28,21 @@ SLOTS = {"a": 24, "b": 24, "c": 24, "d": 24, CLIENT: 160}
 
 
 class RackCluster(Cluster):  # type: ignore[misc]  # ducktape has no types
-    """Slots as node types: racks a to d, and `client`. `cluster_file` may give others, as JSON {"slots": {"a": 8}}."""
+    """Slots as node types: racks a to d, and `client`.
 
-    def __init__(self, cluster_file: str | None = None, **unused: Any) -> None:
+    `cluster_file` may give other slots, as JSON {"slots": {"a": 8}}, or machines, as ducktape's {"nodes": [...]}.
+    """
+
+    def __init__(self, cluster_file: str | None = None, slots: Mapping[str, int] | None = None, **unused: Any) -> None:
         super().__init__()
         self._free = NodeContainer()
         self._in_use = NodeContainer()
-        for node_type, count in _slots(cluster_file).items():
+        data = _read(cluster_file) if slots is None else {"slots": dict(slots)}
+        if isinstance(data, dict) and "nodes" in data:
+            machines = JsonCluster(data)
+            self._free.add_nodes(machines.alloc(machines.available()))
+            return
+        for node_type, count in _slots(data, cluster_file).items():
             for number in range(1, count + 1):
                 self._free.add_node(_node(node_type, number))
 
@@ -63,6 +72,12 @@ def nodes_by_type(types: Iterable[str]) -> NodesSpec:
     return NodesSpec(nodes=[NodeSpec("linux", node_type) for node_type in types])
 
 
+def has_slots(cluster: Any, types: Iterable[str]) -> bool:
+    """Whether a test's cluster has slots of all these types."""
+    nodes = getattr(cluster, "nodes", ())
+    return set(types) <= {node.node_type for node in nodes if isinstance(node.account, HostAccount)}
+
+
 def _node(node_type: str, number: int) -> ClusterNode:
     slot = f"{node_type}-{number}"
     host = LocalHost(slot, "127.0.0.1", str(state_home() / "hosts" / slot))
@@ -70,15 +85,19 @@ def _node(node_type: str, number: int) -> ClusterNode:
     return ClusterNode(HostAccount(slot, node_type, host), node_type=node_type)
 
 
-def _slots(cluster_file: str | None) -> dict[str, int]:
+def _read(cluster_file: str | None) -> Any:
     if cluster_file is None or not Path(cluster_file).exists():
-        return SLOTS
-    data = json.loads(Path(cluster_file).read_text(encoding="utf-8"))
+        return {"slots": SLOTS}
+    return json.loads(Path(cluster_file).read_text(encoding="utf-8"))
+
+
+def _slots(data: Any, cluster_file: str | None) -> dict[str, int]:
     slots = data.get("slots") if isinstance(data, dict) else None
     if not isinstance(slots, dict) or not all(isinstance(n, int) and n >= 0 for n in slots.values()):
         raise usage_error(
             f"{cluster_file} does not describe a test cluster",
             observed=f"slots are {slots!r}",
-            do='list the slots by rack, such as {"slots": {"a": 8, "b": 8, "c": 8, "client": 8}}',
+            do='list the slots by rack, such as {"slots": {"a": 8, "b": 8, "c": 8, "client": 8}}, '
+            'or the machines as "nodes"',
         )
     return slots

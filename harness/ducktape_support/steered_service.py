@@ -7,10 +7,9 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from ducktape.services.service import Service
-
 from harness.common.wait import Pending, wait_for
-from harness.ducktape_support.rack_cluster import CLIENT, nodes_by_type
+from harness.ducktape_support.rack_cluster import CLIENT
+from harness.ducktape_support.slot_service import SlotService
 from harness.hosts.host import Host
 from harness.load.client import LoadClient
 from harness.run_folder.run_folder import RunFolder
@@ -18,11 +17,11 @@ from harness.run_folder.run_folder import RunFolder
 Row = dict[str, Any]
 
 
-class SteeredService(Service):  # type: ignore[misc]  # ducktape has no types
+class SteeredService(SlotService):
     """One client; a class below names its log in `logs` and says how it is launched."""
 
     def __init__(self, context: Any, name: str, run: RunFolder) -> None:
-        super().__init__(context, cluster_spec=nodes_by_type([CLIENT]))
+        super().__init__(context, [CLIENT])
         self.run = run
         self.folder = Path(self.local_scratch_dir)
         self.log = self.folder / self.logs["log"]["path"]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+from collections import Counter
 from collections.abc import Mapping, Sequence
 from itertools import cycle, islice
 from pathlib import Path
@@ -17,6 +18,7 @@ from harness.spec.node_names import broker_name, controller_name
 from yaml_input.located import overlaid
 
 ADDRESS = r"[A-Za-z0-9][A-Za-z0-9.:-]*"  # nothing that ssh would take for an option
+ANY_RACK = "*"  # the rack of a machine that may join whichever rack needs one
 
 
 class Access(Strict):
@@ -72,10 +74,11 @@ class _SshConfig(Strict):
 class _JsonNode(Strict):
     ssh_config: _SshConfig
     externally_routable_ip: str | None = None
-    node_type: str = Field(min_length=1, description="the rack")
+    node_type: str | None = Field(None, min_length=1, description="the rack")
 
 
 class _JsonInventory(Strict):
+    comment: Any = Field(None, alias="_comment")  # Kafka's ducker-ak puts its licence here
     nodes: tuple[_JsonNode, ...] = Field(min_length=1)
 
 
@@ -100,12 +103,17 @@ def load(path: Path) -> list[dict[str, Any]]:
         written = data["hosts"]  # unlike inventory.hosts, these know their lines
         found = [overlaid(common, host) for host in written]
     machines = [validated(Machine, m, **(words | {"where": f"host {i} of {path}"})) for i, m in enumerate(found, 1)]
+    require_distinct(machines, str(path))
+    return [m.model_dump(exclude_defaults=True) | _key(m, path) for m in machines]
+
+
+def require_distinct(machines: Sequence[Machine], where: str) -> None:
+    """Raises RackspanError (exit code 2) if two machines have the same address."""
     twice = sorted({m.address for m in machines if sum(other.address == m.address for other in machines) > 1})
     if twice:
         raise usage_error(
-            f"{path} is not valid", observed=f"{', '.join(twice)} is listed twice", do="name each host once"
+            f"{where} is not valid", observed=f"{', '.join(twice)} is listed twice", do="name each host once"
         )
-    return [m.model_dump(exclude_defaults=True) | _key(m, path) for m in machines]
 
 
 def _key(machine: Machine, path: Path) -> dict[str, str]:
@@ -124,15 +132,36 @@ def _key(machine: Machine, path: Path) -> dict[str, str]:
 def _from_json(node: _JsonNode) -> dict[str, Any]:
     ssh = node.ssh_config
     address = node.externally_routable_ip or ssh.hostname
-    data = {"address": address, "rack": node.node_type, "user": ssh.user, "port": ssh.port, "key": ssh.identityfile}
+    rack = node.node_type or ANY_RACK
+    data = {"address": address, "rack": rack, "user": ssh.user, "port": ssh.port, "key": ssh.identityfile}
     data["ssh_address"] = ssh.hostname if ssh.hostname != address else None
     return {key: value for key, value in data.items() if value is not None}
+
+
+def fill_racks(racks: Mapping[str, int], controllers: int, labels: Sequence[str]) -> list[str | None]:
+    """The rack of each machine with these labels that a cluster needs, and None for the others.
+
+    A rack takes its own machines first, then those labelled ANY_RACK. Raises ValueError if there are too few.
+    """
+    voters = Counter(islice(cycle(racks), controllers))
+    filled: list[str | None] = [None] * len(labels)
+    for rack, brokers in racks.items():
+        needed = max(brokers, voters[rack])
+        free = [i for wanted in (rack, ANY_RACK) for i, label in enumerate(labels) if label == wanted and not filled[i]]
+        if len(free) < needed:
+            raise ValueError(f"rack {rack} needs {needed} hosts, and {len(free)} are left for it")
+        for i in free[:needed]:
+            filled[i] = rack
+    return filled
 
 
 def assign(racks: Mapping[str, int], controllers: int, machines: Sequence[Machine]) -> dict[str, Machine]:
     """The machine of each node by its name: each broker has one to itself among brokers; controllers get those that are
     left over in their rack, then share. Raises ValueError.
     """
+    if any(m.rack == ANY_RACK for m in machines):
+        filled = fill_racks(racks, controllers, [m.rack for m in machines])
+        machines = [m.model_copy(update={"rack": rack or m.rack}) for m, rack in zip(machines, filled, strict=True)]
     there = {rack: [m for m in machines if m.rack == rack] for rack in racks}
     found: dict[str, Machine] = {}
     for rack, count in racks.items():

@@ -44,6 +44,7 @@ KbdInteractiveAuthentication no
 PermitRootLogin prohibit-password
 MaxStartups 200
 MaxSessions 200
+Subsystem sftp internal-sftp
 """
 
 # Files of the driver must not be visible by chance: neither its build, nor the data of nodes.

@@ -9,14 +9,15 @@ from typing import Any
 from ducktape.mark import ignore
 
 from harness.ducktape_support.session import NO_NETWORKS
+from harness.network.namespaces import capable
 from harness.network.netns_support import attempt
 
 Test = Callable[..., Any]
 
 
 def can_be_had() -> bool:
-    """True if this session's clusters may be on the backend netns."""
-    return not (os.environ.get(NO_NETWORKS) or attempt().skip_reason)
+    """True if this session's clusters may be on the backend netns. A session gets the rights before it starts."""
+    return capable() and not (os.environ.get(NO_NETWORKS) or attempt().skip_reason)
 
 
 def needs_networks(test: Test) -> Test:

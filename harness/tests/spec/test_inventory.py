@@ -67,6 +67,22 @@ def test_an_inventory_may_be_that_of_ducktape(keys: Path, tmp_path: Path) -> Non
         load(file)
 
 
+def test_machines_of_ducker_ak_fill_the_racks_in_order(keys: Path, tmp_path: Path) -> None:
+    ssh = {"identityfile": str(keys), "password": "", "port": 22, "user": "ducker"}
+    names = [f"ducker{n:02}" for n in range(2, 7)]
+    nodes = [{"externally_routable_ip": n, "ssh_config": ssh | {"host": n, "hostname": n}} for n in names]
+    nodes[3]["node_type"] = "a"
+    file = tmp_path / "cluster.json"
+    file.write_text(json.dumps({"_comment": ["Licensed to", "somebody"], "nodes": nodes}))
+    spec = parse({"backend": "ssh", "racks": "a:2,b:1", "controllers": 4, "hosts": load(file)})
+    assert {node.name: node.address for node in plan(spec).nodes} == {
+        **{"a1": "ducker02", "a2": "ducker05", "b1": "ducker03"},
+        **{"ctrl-1": "ducker02", "ctrl-2": "ducker04", "ctrl-3": "ducker05", "ctrl-4": "ducker03"},
+    }
+    with pytest.raises(RackspanError, match="rack c needs 2 hosts, and 1 are left for it"):
+        parse({"backend": "ssh", "racks": "a:2,b:2,c:2", "hosts": load(file)})
+
+
 @pytest.mark.parametrize(
     ("text", "what", "observed"),
     [
@@ -78,7 +94,7 @@ def test_an_inventory_may_be_that_of_ducktape(keys: Path, tmp_path: Path) -> Non
         ("hosts: [{address: '-oProxyCommand=x', rack: a}]", "host 1 of FILE", "address: expected text that matches"),
         ("hosts: [{address: h, rack: a, user: -oX}]", "host 1 of FILE", "user: expected text that matches"),
         ("hosts: [{address: h, rack: a, folder: /}]", "host 1 of FILE", "expected an absolute path at least two"),
-        ("nodes: [{ssh_config: {hostname: h}}]", "FILE", "nodes.0.node_type: this key is required"),
+        ("nodes: [{node_type: a}]", "FILE", "nodes.0.ssh_config: this key is required"),
     ],
 )
 def test_an_invalid_inventory_is_refused_with_the_reason(text: str, what: str, observed: str, tmp_path: Path) -> None:
