@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from harness.common.paths import project_root
+from harness.ducktape_support.session import CLUSTER
 from harness.test_runner.stage_list import SHORT
 from harness.tests.support.installed_copy import InstalledCopy, build_wheel
 from harness.tests.support.own_workload import BRIEF, write_documented_workload
@@ -51,6 +52,9 @@ def test_a_test_of_the_user_runs_on_real_brokers(installed):
     page = (project_root() / "docs" / "own-work.md").read_text()
     (installed.work / "own_test.py").write_text(page.split("```python")[1].split("```")[0])
     assert succeed(installed, "test", "own_test.py").startswith("1 passed, 0 failed")
+    done = installed.run("ducktape", "--cluster", CLUSTER, "--results-root", "plain", "own_test.py")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert json.loads((installed.work / "plain" / "latest" / "report.json").read_text())["num_passed"] == 1
 
 
 def test_two_producer_settings_are_compared_on_a_cluster_of_the_user(installed):
