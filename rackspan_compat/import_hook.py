@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import importlib
+import inspect
 import pkgutil
 import sys
 from collections.abc import Callable, Mapping, Sequence
@@ -12,12 +13,15 @@ from importlib.machinery import ModuleSpec, PathFinder
 from types import CodeType, ModuleType
 from typing import Any
 
-from rackspan_compat.adapters import ADAPTERS
+from rackspan_compat.adapters import ADAPTERS, accepts
 from rackspan_compat.deprecation import warn
 from rackspan_compat.renames import KEYWORDS, MEMBERS, MODULES, NAMES
+from rackspan_compat.restored import FORMER_CALLS, RESTORED_METHODS, RESTORED_NAMES
 
 _OLD_PACKAGES = {name.rpartition(".")[0] for name in MODULES}
-_EXTENDED = {path.partition(":")[0] for table in (NAMES, MEMBERS, KEYWORDS, ADAPTERS) for path in table}
+_NAMES = NAMES | RESTORED_NAMES
+_TABLES = (_NAMES, MEMBERS, KEYWORDS, ADAPTERS, FORMER_CALLS, RESTORED_METHODS)
+_EXTENDED = {path.partition(":")[0] for table in _TABLES for path in table}
 
 
 def install() -> None:
@@ -29,7 +33,8 @@ def install() -> None:
 class _Finder:
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
         if name in MODULES:
-            return ModuleSpec(name, _OldModuleLoader())
+            # A program may bring its own copy of a release's system_tests.
+            return PathFinder.find_spec(name, path) or ModuleSpec(name, _OldModuleLoader())
         if name not in _EXTENDED and name not in _OLD_PACKAGES:
             return None
         spec = PathFinder.find_spec(name, path)
@@ -65,15 +70,25 @@ class _ExtendingLoader(Loader):
 
     def exec_module(self, module: ModuleType) -> None:
         self._loader.exec_module(module)
-        if _entries(NAMES, module):
+        if _entries(_NAMES, module):
             _add_names(module)
         for name, members in _entries(MEMBERS, module).items():
             for old, new in members.items():
                 setattr(getattr(module, name), old, _member(name, old, new))
+            if fields := _renamed_fields(getattr(module, name), members):
+                _wrap(module, f"{name}.__init__", functools.partial(_accepting, fields))
         for name, keywords in _entries(KEYWORDS, module).items():
             _wrap(module, name, functools.partial(_accepting, keywords))
         for name, adapter in _entries(ADAPTERS, module).items():
             _wrap(module, name, adapter)
+        for name, former in _entries(FORMER_CALLS, module).items():
+            if isinstance(owner := getattr(module, name, None), type):
+                owner.__new__ = _constructing(owner, former)  # type: ignore[method-assign]
+            else:
+                _wrap(module, name, functools.partial(_forwarding, former))
+        for name, former in _entries(RESTORED_METHODS, module).items():
+            class_name, _, method = name.partition(".")
+            setattr(getattr(module, class_name), method, _method(name, former))
 
 
 def _entries(table: Mapping[str, Any], module: ModuleType) -> dict[str, Any]:
@@ -82,7 +97,7 @@ def _entries(table: Mapping[str, Any], module: ModuleType) -> dict[str, Any]:
 
 
 def _add_names(module: ModuleType) -> None:
-    moved = _entries(NAMES, module)
+    moved = _entries(_NAMES, module)
     successor = MODULES.get(module.__name__)
 
     def look_up(name: str) -> Any:
@@ -112,11 +127,55 @@ def _member(owner: str, old: str, new: str) -> property:
     return property(read, write, doc=f"Deprecated name of `{new}`.")
 
 
+def _renamed_fields(owner: type, members: Mapping[str, str]) -> dict[str, str]:
+    """Those renamed members that are fields of a dataclass or a pydantic model."""
+    fields = getattr(owner, "__dataclass_fields__", None) or getattr(owner, "model_fields", {})
+    return {old: new for old, new in members.items() if new in fields}
+
+
+def _is_former_call(current: Callable[..., Any], former: str, args: Sequence[Any], kwargs: dict[str, Any]) -> bool:
+    if any(type(value).__module__.startswith("rackspan_compat.") for value in (*args, *kwargs.values())):
+        return True
+    return not accepts(current, args, kwargs) and accepts(pkgutil.resolve_name(former), args, kwargs)
+
+
+def _forwarding(former: str, current: Callable[..., Any]) -> Callable[..., Any]:
+    def call(*args: Any, **kwargs: Any) -> Any:
+        if not _is_former_call(current, former, args, kwargs):
+            return current(*args, **kwargs)
+        warn(f"this form of {current.__qualname__}()", "its current arguments")
+        return pkgutil.resolve_name(former)(*args, **kwargs)
+
+    return call
+
+
+def _constructing(owner: Any, former: str) -> Any:
+    """A `__new__` that makes an object of the former class from the former arguments."""
+    init = functools.partial(owner.__init__, None)
+
+    def new(cls: type, *args: Any, **kwargs: Any) -> Any:
+        # Unpickling and copying call it without arguments.
+        if not (args or kwargs) or not _is_former_call(init, former, args, kwargs):
+            return object.__new__(cls)
+        warn(f"this form of {owner.__name__}()", "its current arguments")
+        return pkgutil.resolve_name(former)(*args, **kwargs)
+
+    return new
+
+
+def _method(name: str, former: str) -> Callable[..., Any]:
+    def call(*args: Any, **kwargs: Any) -> Any:
+        warn(name, former)
+        return pkgutil.resolve_name(former)(*args, **kwargs)
+
+    return call
+
+
 def _wrap(module: ModuleType, name: str, wrapper: Callable[[Any], Callable[..., Any]]) -> None:
     """Replaces the function `name`, or the method `Class.name`, by its wrapped form."""
     class_name, _, function = name.rpartition(".")
     owner = getattr(module, class_name) if class_name else module
-    declared = vars(owner)[function]
+    declared = inspect.getattr_static(owner, function)
     current = declared.__func__ if isinstance(declared, classmethod) else declared
     wrapped = functools.wraps(current)(wrapper(current))
     setattr(owner, function, classmethod(wrapped) if isinstance(declared, classmethod) else wrapped)

@@ -105,7 +105,11 @@ MODULES: dict[str, str] = {
     "harness.validation": "harness.common.validation",
     "harness.wait": "harness.common.wait",
     "harness.workload": "harness.benchmark.workload",
+    "spark_analysis.bootstrap": "rackspan_compat.first_release.bootstrap",
     "spark_analysis.cache": "spark_analysis.input.cache",
+    "spark_analysis.checker.logs": "rackspan_compat.first_release.logs",
+    "spark_analysis.checker.reads": "rackspan_compat.first_release.reads",
+    "spark_analysis.checker.writes": "rackspan_compat.first_release.writes",
     "spark_analysis.counts": "spark_analysis.statistics.counts",
     "spark_analysis.durability": "spark_analysis.lost_records",
     "spark_analysis.folders": "spark_analysis.input.folders",
@@ -125,6 +129,11 @@ MODULES: dict[str, str] = {
     "spark_analysis.schemas": "spark_analysis.input.schemas",
     "spark_analysis.stats": "spark_analysis.statistics.stats",
     "spark_analysis.transforms.bench": "spark_analysis.transforms.benchmark",
+    "system_tests.clients.crew": "system_tests.third_party_clients.client_group",
+    "system_tests.clients.judge": "system_tests.third_party_clients.outcomes",
+    "system_tests.clients.table": "system_tests.third_party_clients.table",
+    "system_tests.clients.unmapped": "system_tests.third_party_clients.unmapped",
+    "system_tests.kip_427.examples": "system_tests.proposals.kip_427.examples",
 }
 
 # Old name -> current name.
@@ -144,6 +153,12 @@ NAMES: dict[str, str] = {
     "harness.backends.base:state_from_stat": "harness.hosts.host:state_from_stat",
     "harness.backends.ssh:LINGER": "harness.backends.ssh_connection:LINGER",
     "harness.backends.ssh:OPTIONS": "harness.backends.ssh_connection:OPTIONS",
+    "harness.cli.output:Ticks": "harness.cli.output:ConsoleProgress",
+    "harness.cli.run:COMPARED": "rackspan_compat.adapters:COMPARED",
+    "harness.cli.test:PLAN": "harness.test_runner.stage_list:PLAN",
+    "harness.cli.test:SHORT": "harness.test_runner.stage_list:SHORT",
+    "harness.cli.test:tell_troubles": "harness.cli.test:report_failures",
+    "harness.cli.watch:Seen": "harness.cli.watch:Snapshot",
     "harness.clients.output:tell": "harness.third_party_clients.output:report",
     "harness.clients.output:tell_read": "harness.third_party_clients.output:report_read",
     "harness.clients.python_client:GRACE_S": "harness.third_party_clients.client_contract:GRACE_S",
@@ -229,13 +244,19 @@ NAMES: dict[str, str] = {
     "spark_analysis.report.words:lives": "spark_analysis.report.words:trials",
     "spark_analysis.report.words:quantile": "spark_analysis.report.words:percentile",
     "spark_analysis.schemas:table": "spark_analysis.input.spark_schemas:table",
+    "spark_analysis.transforms.bench:tallied": "spark_analysis.transforms.benchmark:record_counts",
     "spark_analysis.transforms.clock:CLOCK_SEEN": "spark_analysis.transforms.clock:CLOCK_OBSERVED",
     "spark_analysis.transforms.clock:clock_seen": "spark_analysis.transforms.clock:clock_observed",
     "spark_analysis.transforms.latency:MIN_EXCEEDANCES": "spark_analysis.statistics.counts:MIN_EXCEEDANCES",
     "spark_analysis.transforms.latency:QUANTILES": "spark_analysis.statistics.counts:QUANTILES",
+    "system_tests.clients.crew:Crew": "system_tests.third_party_clients.client_group:ClientGroup",
+    "system_tests.clients.crew:complaints": "system_tests.third_party_clients.client_group:violations",
+    "system_tests.clients.judge:Told": "system_tests.third_party_clients.outcomes:Reported",
+    "system_tests.clients.judge:Verdict": "system_tests.third_party_clients.outcomes:ClientResult",
+    "system_tests.clients.judge:left_out": "system_tests.third_party_clients.outcomes:skipped",
 }
 
-# Current class -> its renamed attributes and methods.
+# Current class -> its renamed attributes and methods. The constructor accepts the old names of fields too.
 MEMBERS: dict[str, dict[str, str]] = {
     "harness.backends.base:Backend": {"stands": "is_up"},
     "harness.benchmark.workload:Mode": {"side": "recorded_role"},
@@ -264,6 +285,9 @@ MEMBERS: dict[str, dict[str, str]] = {
     "harness.upstream_tests.tables:Row": {"trouble": "failure"},
     "harness.upstream_tests.tables:Table": {"left_out": "skipped"},
     "spark_analysis.errors:AnalysisError": {"seen": "observed"},
+    "system_tests.third_party_clients.client_group:ClientGroup": {"verdicts": "results", "judged": "evaluated"},
+    "system_tests.third_party_clients.outcomes:ClientResult": {"hindrance": "skip_reason", "complaints": "violations"},
+    "system_tests.third_party_clients.outcomes:Reported": {"complaints": "violations"},
 }
 
 # Current function or method -> its renamed arguments.
@@ -272,8 +296,7 @@ KEYWORDS: dict[str, dict[str, str]] = {
     "harness.benchmark.run:beyond": {"seen": "observed"},
     "harness.benchmark.validity:late": {"seen": "observed"},
     "harness.benchmark.validity:reasons": {"seen": "observed"},
-    "harness.cli.capabilities:Check.__init__": {"seen": "observed"},
-    "harness.cluster.rack_span:Span.__init__": {"asked": "requested"},
+    "harness.cli.watch:screen": {"seen": "observed"},
     "harness.cluster.rack_span:spans": {"asked": "requested"},
     "harness.common.errors:RackspanError.__init__": {"seen": "observed"},
     "harness.common.errors:environment_error": {"seen": "observed"},
@@ -294,4 +317,13 @@ KEYWORDS: dict[str, dict[str, str]] = {
     "spark_analysis.pipeline:analyse": {"tell": "report"},
     "spark_analysis.report.benchmark.knee:steps": {"void": "invalid"},
     "system_tests.lib.base:RackTest.copy": {"acks": "mode"},
+    "system_tests.third_party_clients.client_group:violations": {"verdicts": "results"},
+    "system_tests.third_party_clients.outcomes:ClientResult.note": {"complaints": "violations"},
+    "system_tests.third_party_clients.outcomes:mistaken_topic": {"verdict": "result", "told": "reported"},
+    "system_tests.third_party_clients.outcomes:outage_that_ends": {"verdict": "result", "told": "reported"},
+    "system_tests.third_party_clients.outcomes:outage_that_stays": {"verdict": "result", "told": "reported"},
+    "system_tests.third_party_clients.outcomes:without_mapping": {"verdict": "result", "told": "reported"},
+    "system_tests.third_party_clients.outcomes:reading": {"verdict": "result"},
+    "system_tests.third_party_clients.outcomes:skipped": {"verdicts": "results"},
+    "system_tests.third_party_clients.table:write": {"verdicts": "results"},
 }

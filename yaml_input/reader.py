@@ -30,6 +30,12 @@ _TYPE_TAGS = tuple(_TAG + name for name in ("int", "float", "bool", "null", "map
 _CONSTANTS = {"true": True, "false": False, "null": None, "Null": None, "NULL": None, "~": None}
 _INTEGER = re.compile(r"0|-?[1-9][0-9]{0,18}")
 _DECIMAL = re.compile(r"-?[0-9]{1,16}\.[0-9]{1,16}")
+# Lines that come with copied text, and that the parser would report with another cause.
+_PASTED = {
+    r"( *|[^#:\"']*:)\u00a0": "found a no-break space; YAML needs an ordinary space there",
+    r" *```": "found a Markdown code fence; remove it",
+    r" *//": "found a comment that starts with //; comments start with #",
+}
 _LINE_END = re.compile(r"\r\n|\r|\n")
 # The byte order mark of UTF-32 LE begins with that of UTF-16 LE.
 _MARKS = (
@@ -68,7 +74,7 @@ def parse(content: bytes, file: str) -> object:
         line = len(_LINE_END.findall(text[: e.position])) + 1
         raise _not_yaml(Place(file, line), f"the control character U+{e.character:04X} is not allowed") from None
     except yaml.MarkedYAMLError as e:
-        raise _syntax_error(e, file) from None
+        raise _syntax_error(e, file, text) from None
 
 
 def _decode(content: bytes, file: str) -> str:
@@ -87,13 +93,18 @@ def _decode(content: bytes, file: str) -> str:
     return text
 
 
-def _syntax_error(error: yaml.MarkedYAMLError, file: str) -> InputError:
+def _syntax_error(error: yaml.MarkedYAMLError, file: str, text: str) -> InputError:
+    line = error.problem_mark.line + 1 if error.problem_mark else 1
+    for number, written in enumerate(_LINE_END.split(text)[:line], 1):
+        for pattern, pasted in _PASTED.items():
+            if number >= line - 1 and re.match(pattern, written):  # the parser may fail one line later
+                return _not_yaml(Place(file, number), pasted)
     cause = str(error.problem)
     if "'\\t'" in cause:
         cause = "found a tab; YAML needs spaces for indentation and between values"
     elif error.context and error.context_mark:
         cause += f" ({error.context} that starts on line {error.context_mark.line + 1})"
-    return _not_yaml(Place(file, error.problem_mark.line + 1 if error.problem_mark else 1), cause)
+    return _not_yaml(Place(file, line), cause)
 
 
 def _not_yaml(place: Place, cause: str) -> InputError:

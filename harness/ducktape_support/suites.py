@@ -7,10 +7,9 @@ import re
 from collections.abc import Sequence
 from pathlib import Path
 
-import yaml
-
 from harness.common.errors import usage_error
 from harness.common.paths import project_root
+from harness.common.validation import read_yaml
 
 _TEST_FILE = re.compile(r"(test_.*|.*_test)\.py")
 CLIENT_TESTS = ("third_party_clients", "frameworks")  # folders of tests that run clients which are built first
@@ -72,11 +71,32 @@ def chosen_tests(suites: Sequence[str]) -> list[Path]:
     for name in suites:
         path = project_root() / path_in_project(name).partition("::")[0]
         if path.suffix in (".yml", ".yaml"):
-            parts = yaml.safe_load(path.read_text()).values()
-            entries = [entry for part in parts for entry in (part["included"] if isinstance(part, dict) else part)]
-            found += [(path.parent / entry.partition("::")[0]).resolve() for entry in entries]
+            found += _included(path, set())
         else:
             found.append(path)
+    return found
+
+
+def _included(file: Path, seen: set[Path]) -> list[Path]:
+    """The paths that the suites of a file and of its imports include. Raises RackspanError (exit code 2)."""
+    if file in seen:
+        return []
+    seen.add(file)
+    suites = read_yaml(file, "test suite")
+    found: list[Path] = []
+    for name, suite in suites.items() if isinstance(suites, dict) else [("", None)]:
+        entries = suite.get("included") if isinstance(suite, dict) else suite
+        if name == "import" and isinstance(entries, str):
+            entries = [entries]
+        if not isinstance(entries, list) or not all(isinstance(entry, str) for entry in entries):
+            raise usage_error(
+                f"{file} is not a test suite",
+                observed=f"{name!r} has no list of paths" if name else "it is not a mapping",
+                do="write the suite's name and a colon, then a list of paths, or `included:` with that list",
+            )
+        for entry in entries:
+            path = (file.parent / entry.partition("::")[0]).resolve()
+            found += _included(path, seen) if name == "import" else [path]
     return found
 
 

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import importlib
+import inspect
 import pkgutil
 import subprocess
 import sys
 import warnings
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -17,9 +19,12 @@ from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 from harness.common.wait import wait_for
+from harness.soak import cycle
 from harness.spec.cluster_spec import parse
 from harness.spec.cluster_state import State
+from rackspan_compat.first_release import scenarios
 from rackspan_compat.renames import MEMBERS, MODULES, NAMES
+from rackspan_compat.restored import RESTORED_NAMES
 
 
 def old(path: str) -> Any:
@@ -32,7 +37,7 @@ def python(*arguments: str) -> subprocess.CompletedProcess[str]:
 
 
 def test_every_entry_leads_to_a_current_name() -> None:
-    for path, current in NAMES.items():
+    for path, current in (NAMES | RESTORED_NAMES).items():
         assert old(path) is pkgutil.resolve_name(current), path
     for current in MODULES.values():
         assert importlib.import_module(current).__file__
@@ -82,6 +87,46 @@ def test_a_cluster_can_still_be_constructed_from_its_folder_and_state(tmp_path: 
 def test_the_old_settings_function_returns_one_value_for_each_topic(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(cluster_view, "settings", lambda _, topics, names, seconds: {"t": {names[0]: "2"}, "u": {}})
     assert old("harness.admin:settings")([], ["t", "u"], "min.insync.racks") == {"t": "2"}
+
+
+def test_constructors_accept_old_field_names_and_the_old_order() -> None:
+    with pytest.deprecated_call():
+        assert old("harness.program:Finished")(code=0, printed="", told="said").reported == "said"
+        assert old("harness.net.links:LinkState")(unplugged=["a1"]).disconnected == ["a1"]
+        produce = pkgutil.resolve_name("harness.load.command:Produce")("p", "host:1", "t", Path(), 10, 2, 512, "1")
+        assert (produce.size, produce.acks, produce.arrivals) == (512, "1", "fixed")
+        client = old("harness.clients.roster:Client")("key", "Title", "python", True, "a remedy")
+        assert (client.remedy, client.short) == ("a remedy", False)
+        verdict = old("spark_analysis.checker.check:Verdict")("run", 1, {"lost-write": 1}, {}, {}, [], [{"seq": 3}])
+        assert (verdict.state, verdict.anomalies) == ("anomalies", [{"seq": 3}])
+        assert old("harness.scenarios.cpu:Ticks").parse("cpu 10 0 5 80 3 0 0 2\n").busy == 17
+
+
+def test_a_soak_cycle_without_a_load_client_gets_its_own(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    calls = []
+    monkeypatch.setattr(scenarios, "resident_of", lambda cluster: nullcontext(f"client of {cluster}"))
+    former = pkgutil.resolve_name("harness.soak.cycle:run_cycle")
+    signature = inspect.signature(former)
+    monkeypatch.setattr(cycle, "run_cycle", lambda *args, **kwargs: calls.append(signature.bind(*args, **kwargs)))
+    with pytest.deprecated_call():
+        former(tmp_path, "t", "lab", print, seed=1, assignment=[[1]], min_racks=2, told={"cycle": 1})
+    (call,) = calls
+    assert (call.arguments["resident"], call.arguments["reported"]) == ("client of lab", {"cycle": 1})
+
+
+def test_the_old_topics_return_once_the_leaders_respond(monkeypatch: pytest.MonkeyPatch) -> None:
+    asked: list[int] = []
+
+    def high_watermark(self: object, topic: str, partition: int) -> int:
+        asked.append(partition)
+        if asked == [0]:
+            raise RuntimeError("NOT_LEADER_OR_FOLLOWER")
+        return 0
+
+    monkeypatch.setattr("harness.admin.topics.Topics.create", lambda *args, **settings: None)
+    monkeypatch.setattr("harness.admin.topics.Topics.high_watermark", high_watermark)
+    old("harness.services.topics:Topics")("unused:9092").create("t", [[1], [2]])
+    assert asked == [0, 0, 1]
 
 
 def test_an_old_module_runs_as_a_program() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import importlib
 import inspect
+import pkgutil
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -16,10 +17,10 @@ from harness.distribution.locate import find
 from harness.tests.support import public_surface
 from rackspan_compat.adapters import ADAPTERS
 from rackspan_compat.renames import KEYWORDS
+from rackspan_compat.restored import FORMER_CALLS
 
 HERE = Path(__file__).parent
 RELEASES = sorted((HERE / "releases").glob("*.txt"))
-REMOVED = {name for line in (HERE / "removed.txt").read_text().splitlines() for name in line.split("#")[0].split()}
 
 pytestmark = [
     pytest.mark.parametrize("release", RELEASES, ids=lambda file: file.stem),
@@ -53,7 +54,7 @@ def test_commands_scripts_settings_metrics_and_java_members_still_exist(release:
 
 
 def test_python_names_still_exist_and_accept_their_arguments(release: Path) -> None:
-    broken = sorted(set(broken_names(release)) - REMOVED)
+    broken = sorted(set(broken_names(release)))
     assert broken == [], "restore these names, or list their replacements in rackspan_compat/renames.py"
 
 
@@ -71,10 +72,17 @@ def broken_names(release: Path) -> Iterator[str]:
             if not hasattr(module, owner):
                 yield f"{module_name}:{owner}"
                 continue
-            found = getattr(module, owner)
-            exists = not member or has_member(found, member)
-            if not exists or (is_function and not accepts(found, member, parameters)):
+            if not any(
+                (not member or has_member(found, member)) and (not is_function or accepts(found, member, parameters))
+                for found in forms(getattr(module, owner))
+            ):
                 yield f"{module_name}:{path}"
+
+
+def forms(found: Any) -> list[Any]:
+    """A function or class, and the implementation that takes its former calls."""
+    former = FORMER_CALLS.get(f"{getattr(found, '__module__', '')}:{getattr(found, '__qualname__', '')}")
+    return [found, pkgutil.resolve_name(former)] if former else [found]
 
 
 def has_member(owner: type, member: str) -> bool:
@@ -88,6 +96,8 @@ def accepts(owner: Any, member: str, parameters: str) -> bool:
     if isinstance(function, property):  # a renamed method
         function = getattr(owner, re.findall(r"`(\w+)`", function.__doc__ or "")[0])
     path = f"{function.__module__}:{function.__qualname__}" if hasattr(function, "__module__") else ""
+    if member and path in FORMER_CALLS and accepts(forms(function)[1], "", parameters):
+        return True
     signature = inspect.signature(function, follow_wrapped=path not in ADAPTERS)
     renamed = KEYWORDS.get(path, {})
     positional, _, keywords = ([renamed.get(n, n) for n in part.split(",") if n] for part in parameters.partition("*"))

@@ -2,7 +2,11 @@
 
 # mypy: allow-untyped-defs, allow-untyped-calls
 
+import pytest
+
+from harness.common.errors import RackspanError
 from harness.ducktape_support.session import run_suite
+from harness.ducktape_support.suites import chosen_tests
 
 TESTS = """
 from ducktape.tests.test import Test
@@ -31,3 +35,24 @@ def test_a_folder_runs_from_a_relative_path_and_a_failure_can_be_repeated(tmp_pa
     assert failed.symbol == f"{folder}/own_test.py::Own.test_fails"
     again = run_suite([failed.symbol], tmp_path / "results")
     assert [(outcome.status, "a wrong answer" in outcome.why) for outcome in again.outcomes] == [("FAIL", True)]
+
+
+def test_a_suite_may_import_others(tmp_path):
+    (tmp_path / "all.yml").write_text("import: more.yml\nfirst: [a_test.py::A.test]\n")
+    (tmp_path / "more.yml").write_text("import: [all.yml]\nsecond: {included: [b_test.py], excluded: [c_test.py]}\n")
+    assert chosen_tests([str(tmp_path / "all.yml")]) == [tmp_path / "b_test.py", tmp_path / "a_test.py"]
+
+
+@pytest.mark.parametrize(
+    ("text", "observed"),
+    [
+        ("- a_test.py\n", "it is not a mapping"),
+        ("mine: a_test.py\n", "'mine' has no list of paths"),
+        ("mine: {include: [a_test.py]}\n", "'mine' has no list of paths"),
+        ("mine: [a_test.py]\nmine: [b_test.py]\n", "line 2: duplicate key 'mine'"),
+    ],
+)
+def test_a_malformed_suite_is_rejected(text, observed, tmp_path):
+    (tmp_path / "suite.yml").write_text(text)
+    with pytest.raises(RackspanError, match=observed):
+        chosen_tests([str(tmp_path / "suite.yml")])
