@@ -45,6 +45,19 @@ final class RefusedMarkersTest {
         assertEquals(List.of(2L), drained());
     }
 
+    @Test
+    void wakeupsStartNoThreads() throws Exception {
+        BlockingQueue<Thread> threads = new LinkedBlockingQueue<>();
+        RefusedMarkers many = new RefusedMarkers(time, () -> threads.add(Thread.currentThread()));
+        for (long producer = 0; producer < 20; producer++) {
+            many.pause(producer);
+        }
+        Thread first = threads.take();
+        for (int wakeup = 1; wakeup < 20; wakeup++) {
+            assertEquals(first, threads.take());
+        }
+    }
+
     @ParameterizedTest
     @EnumSource(names = {"NOT_LEADER_OR_FOLLOWER", "UNKNOWN_TOPIC_OR_PARTITION", "REQUEST_TIMED_OUT", "KAFKA_STORAGE_ERROR"})
     void aMarkerThatFailsForAnotherReasonIsSentAtOnce(Errors error) throws Exception {

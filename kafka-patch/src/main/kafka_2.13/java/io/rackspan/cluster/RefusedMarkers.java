@@ -44,8 +44,9 @@ public final class RefusedMarkers {
     void pause(long producerId) {
         long now = time.hiResClockMs();
         pausedUntil.values().removeIf(until -> until <= now);
+        // On two CPUs, the default executor would start a thread for each task.
         if (pausedUntil.putIfAbsent(producerId, now + PAUSE_MS) == null)
-            CompletableFuture.delayedExecutor(PAUSE_MS + 1, TimeUnit.MILLISECONDS).execute(wakeup);
+            CompletableFuture.delayedExecutor(PAUSE_MS + 1, TimeUnit.MILLISECONDS, Runnable::run).execute(wakeup);
     }
 
     private static boolean isRefusal(Errors error) {

@@ -70,7 +70,8 @@ final class RequestedElections {
             return CompletableFuture.completedFuture(null);
         }
         ElectLeadersRequestData request = request(type, pending.keySet());
-        return CompletableFuture.runAsync(() -> { }, CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS))
+        return CompletableFuture.runAsync(() -> { },
+                CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS, Runnable::run))
             .thenCompose(delayed -> submit.apply(() -> attempt(request, false)))
             .thenCompose(next -> {
                 results(next.response).forEach((partition, result) -> update(pending.get(partition), result));
