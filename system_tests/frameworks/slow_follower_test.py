@@ -27,8 +27,8 @@ CHANGELOG = "streams-wordcount-KSTREAM-AGGREGATE-STATE-STORE-0000000003-changelo
 STRING = "org.apache.kafka.connect.storage.StringConverter"
 LINES = [f"line {number}" for number in range(21)]
 OVERTAKEN = Allowed(
-    r"OutOfOrderSequenceException: .* Expected sequence 0 for transactions v2",
-    "a transaction's first batch gets CONCURRENT_TRANSACTIONS and the second overtakes it; the producer retries both",
+    r"OutOfOrderSequenceException: (.* Expected sequence 0 for transactions v2|.* in partition streams-wordcount-)",
+    "a transaction's first batches get CONCURRENT_TRANSACTIONS and a later one overtakes them; all are retried",
 )
 LAST_MARKER = Allowed(
     r"NotEnoughReplicasException: The size of the current ISR : 1 .* for partition \S+-changelog-0",
