@@ -12,11 +12,14 @@ from pathlib import Path
 from harness.backends.base import Backend
 from harness.common.atomic_files import write_aside
 from harness.common.errors import RackspanError
+from harness.common.wait import WaitTimeout, wait_for
 from harness.hosts.host import Capability, Host, Output, Process, ProcessState, did_not_end, state_from_stat
 from harness.network.namespaces import leave_network
 from harness.spec.topology import Node
 
 MARKER = "RACKSPAN_CLUSTER_HOME"  # environment variable of every process of a cluster: the cluster's folder
+_EXITING, _KERNEL_THREAD = 0x4, 0x200000  # flags of a process
+_EXEC_SECONDS = 5.0
 
 
 class LocalHost(Host):
@@ -117,13 +120,33 @@ def processes_with(variable: str, value: str) -> list[Process]:
         if not entry.name.isdigit() or int(entry.name) == os.getpid():
             continue
         with contextlib.suppress(OSError):
-            if wanted not in (entry / "environ").read_bytes().split(b"\0"):
+            if wanted not in _environment(entry).split(b"\0"):
                 continue
             stat = (entry / "stat").read_text()
             process = Process(int(entry.name), int(stat.rpartition(")")[2].split()[19]))
             if state_from_stat(stat, process) is not ProcessState.GONE:
                 found.append(process)
     return found
+
+
+def _environment(process: Path) -> bytes:
+    """The environment of a process, given its folder in /proc. It reads as empty during an exec, so that is awaited."""
+
+    def whole() -> list[bytes]:
+        try:
+            data = (process / "environ").read_bytes()
+            # The fields of proc_pid_stat(5), from the third on.
+            stat = (process / "stat").read_text().rpartition(")")[2].split()
+        except OSError:
+            return [b""]
+        has_no_memory = stat[0] in "ZX" or int(stat[6]) & (_KERNEL_THREAD | _EXITING)
+        end_of_code, start, end = int(stat[24]), int(stat[47]), int(stat[48])
+        return [data] if has_no_memory or (end_of_code and len(data) == end - start) else []
+
+    try:
+        return wait_for(f"process {process.name} to start its program", whole, _EXEC_SECONDS, every=0.001)[0]
+    except WaitTimeout:
+        return b""
 
 
 def _copy(source: str, target: str) -> None:

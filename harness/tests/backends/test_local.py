@@ -44,6 +44,16 @@ def test_a_process_outlives_the_shell_that_started_it_and_is_known_by_its_pid_fi
     assert not host.signal(process, SIGKILL)
 
 
+def test_a_process_is_found_while_it_executes_another_program(host: LocalHost) -> None:
+    again = 'exec sh -c "$0" "$0"'
+    process = start(host, "sh", "-c", again, again)
+    try:
+        for _ in range(200):
+            assert [p for _, p in LocalBackend().leftovers(host.root)] == [process]
+    finally:
+        host.signal(process, SIGKILL)
+
+
 def test_a_pid_that_another_process_has_now_is_never_signalled(host: LocalHost) -> None:
     other = subprocess.Popen(["sleep", "60"], start_new_session=True)
     try:
