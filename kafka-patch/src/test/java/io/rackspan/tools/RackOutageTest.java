@@ -53,6 +53,7 @@ final class RackOutageTest {
         kit.format();
         kit.startup();
         kit.waitForReadyBrokers();
+        awaitMetadata(kit);
         return kit;
     }
 
@@ -78,7 +79,16 @@ final class RackOutageTest {
             .collect(Collectors.toCollection(TreeSet::new));
     }
 
+    /** Waits until every running broker knows what the controller has done so far, since a client may ask any. */
+    private static void awaitMetadata(KafkaClusterTestKit kit) throws InterruptedException {
+        long end = kit.controllers().values().iterator().next().raftManager().client().logEndOffset();
+        TestUtils.waitForCondition(() -> kit.brokers().values().stream().filter(broker -> !broker.isShutdown())
+                .allMatch(broker -> broker.metadataCache().currentImage().offset() >= end - 1),
+            60_000, "a broker did not apply the metadata up to offset " + end);
+    }
+
     private static String describe(KafkaClusterTestKit kit, String option) throws Exception {
+        awaitMetadata(kit);
         Method execute = TopicCommand.class.getDeclaredMethod("execute", String[].class);
         execute.setAccessible(true);
         String[] arguments = {"--bootstrap-server", kit.bootstrapServers(), "--describe", option};
