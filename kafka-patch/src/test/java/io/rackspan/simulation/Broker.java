@@ -9,6 +9,7 @@ import org.apache.kafka.image.LocalReplicaChanges;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.BrokerHeartbeatReply;
 import org.apache.kafka.metadata.KRaftMetadataCache;
+import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.storage.internals.log.LogConfig;
 
@@ -201,9 +202,12 @@ final class Broker {
 
     /** Tells the controller of logs that are in another directory than the metadata says, as AssignmentsManager does. */
     void assignDirectories() {
-        for (HostedReplica replica : replicas)
-            if (replica.partition() != null && Replicas.contains(replica.known().replicas, id) && !replica.known().directory(id).equals(directory.id()))
+        for (HostedReplica replica : replicas) {
+            // All logs are in one directory, so a replica that is added after its failure is offline too.
+            PartitionRegistration known = directory.hasFailed() ? replica.set.registration() : replica.partition() != null ? replica.known() : null;
+            if (known != null && Replicas.contains(known.replicas, id) && !known.directory(id).equals(directory.id()))
                 world.controller.assignDirectory(id, epoch, replica.set.index, directory.id());
+        }
     }
 
     /** Reads the metadata log up to a position, and applies it. */

@@ -121,6 +121,9 @@ final class Promises {
                 excused += promised.remove(entry) ? 1 : 0;
                 entry.kind = null;
                 entry.terms = null;
+            } else if (entry.terms != null && !entry.terms.isProtected()) {
+                // Stock Kafka clears the ELR, so the record now depends on the new leader's copy
+                entry.terms = Terms.WEAKEST;
             }
         }
     }

@@ -233,6 +233,7 @@ public final class SimulatedController {
     public BrokerHeartbeatReply heartbeat(BrokerHeartbeatRequestData request) {
         int broker = request.brokerId();
         try {
+            commit(SimulatedRequests.spareDirectory(cluster.registration(broker), request));
             BrokerHeartbeatReply reply = commit(replication.processBrokerHeartbeat(request, cluster.registerBrokerRecordOffset(broker).getAsLong()));
             if (reply.inControlledShutdown())
                 cluster.heartbeatManager().maybeUpdateControlledShutdownOffset(broker, offset);

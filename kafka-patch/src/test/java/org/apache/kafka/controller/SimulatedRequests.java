@@ -7,12 +7,16 @@ import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignablePartition;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData.ReassignableTopic;
 import org.apache.kafka.common.message.AssignReplicasToDirsRequestData;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.message.BrokerRegistrationRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.metadata.BrokerRegistrationChangeRecord;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 import org.apache.kafka.server.common.MetadataVersion;
 
@@ -28,6 +32,19 @@ import static org.apache.kafka.controller.SimulatedController.TOPIC;
 final class SimulatedRequests {
 
     private SimulatedRequests() { }
+
+    /**
+     * Gives a broker the empty directory that keeps it running, before it reports the failure of the one with its logs.
+     * A real broker halts when its only directory fails, and the controller ignores such a report.
+     */
+    static List<ApiMessageAndVersion> spareDirectory(BrokerRegistration broker, BrokerHeartbeatRequestData heartbeat) {
+        if (broker.epoch() != heartbeat.brokerEpoch() || !broker.directories().equals(heartbeat.offlineLogDirs())) {
+            return List.of();
+        }
+        BrokerRegistrationChangeRecord change = new BrokerRegistrationChangeRecord().setBrokerId(broker.id())
+            .setBrokerEpoch(broker.epoch()).setLogDirs(List.of(broker.directories().get(0), new Uuid(-1, broker.id())));
+        return List.of(new ApiMessageAndVersion(change, (short) 2));
+    }
 
     /** A registration with a listener and the features of a stock broker, of build 1, or of this build. */
     static BrokerRegistrationRequestData registration(int broker, boolean stock, boolean withRecovery) {
