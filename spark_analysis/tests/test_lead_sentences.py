@@ -59,6 +59,7 @@ def test_the_outage_is_summarised_fault_by_fault() -> None:
 
 
 def test_goals_that_were_not_measured_are_left_out() -> None:
-    shown = [{"estimate": 0.2, "verdict": NOT_ENOUGH}, {"estimate": None, "verdict": "not shown: records were lost"}]
-    hidden = [{"estimate": None, "verdict": NOT_ENOUGH}, {"estimate": 0.2, "verdict": f"{NOT_HERE}: no delays"}]
-    assert words.measured([*hidden, *shown]) == shown
+    shown = [(0.2, NOT_ENOUGH), (None, "not shown: records were lost")]
+    hidden = [(None, NOT_ENOUGH), (0.2, f"{NOT_HERE}: no delays")]
+    goals = [{"estimate": estimate, "verdict": verdict} for estimate, verdict in (*hidden, *shown)]
+    assert words.measured(goals) == goals[len(hidden) :]
