@@ -15,7 +15,7 @@ topic:
   leaders: [a]
   replication: 3
   settings: {min.insync.replicas: 2, min.insync.racks: 2}
-# 8 a second and connection: acks=all takes up to 40 ms, and a broker answers one request of a connection after the other.
+# 8 a second and connection: acks=all takes up to 40 ms, and below level 3 a connection has one request at a time.
 load: {rate: 203, size: 200, connections: 25}
 modes:
   - {name: minisr, role: candidate, acks: min.insync.replicas, label: acks=min.insync.replicas}

@@ -14,7 +14,7 @@ topic:
   replication: 3
   settings: {min.insync.replicas: 2, min.insync.racks: 2}
 # So many that followers' fetches never stand waiting for a record, as on a busy broker: otherwise one record answers
-# both at once. 50 a second and connection, since a broker answers one request of a connection after the other.
+# both at once. 50 a second and connection, since below level 3 a connection has one request at a time.
 load: {rate: 803, size: 200, connections: 16}
 modes:
   - {name: minisr, role: candidate, acks: min.insync.replicas, label: acks=min.insync.replicas}

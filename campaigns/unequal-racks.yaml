@@ -13,7 +13,7 @@ topic:
   leaders: [a]
   replication: 3
   settings: {min.insync.replicas: 2, min.insync.racks: 2}
-# 8 a second and connection: acks=all takes up to 40 ms, a broker answers one request of a connection after the other, and
+# 8 a second and connection: acks=all takes up to 40 ms, below level 3 a connection has one request at a time, and
 # near 25 a second requests would wait for each other rather than for a rack.
 load: {rate: 256, size: 200, connections: 32}
 modes:

@@ -25,6 +25,7 @@ _REJECTED: dict[_Path, str] = {
     ("cluster",): _AS_IT_IS,
     ("oracle",): _NO_LOGS,
     ("topic", "leaders"): "an existing cluster places the replicas itself",
+    ("topic", "idle_partitions"): _AS_IT_IS,
     ("limits", "rtt_off"): "no delays are added to an existing cluster",
 }
 _REJECTED_IN_MODE: dict[_Path, str] = {

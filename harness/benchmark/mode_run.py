@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from itertools import cycle, islice
 from pathlib import Path
 
 from confluent_kafka import KafkaException
@@ -100,9 +101,12 @@ def start_mode(workload: Workload, mode: Mode, cluster: KafkaCluster, load: Load
     replicas = workload.replicas(cluster.plan.brokers, without=broken if mode.role == "unaffected" else set())
     cluster.backend.enter()  # another cluster may have a network of its own with the same addresses
     topics = Topics(bootstrap)
-    for topic in mode.topics:
+    assignments = dict.fromkeys(mode.topics, replicas)
+    if workload.topic.idle_partitions:
+        assignments[f"{mode.name}.idle"] = list(islice(cycle(replicas), workload.topic.idle_partitions))
+    for topic, assignment in assignments.items():
         try:
-            topics.create(topic, replicas, **(workload.topic.settings | mode.topic))
+            topics.create(topic, assignment, **(workload.topic.settings | mode.topic))
         except KafkaException as e:
             raise RackspanError(
                 f"cannot create the topic of mode {mode.name}",

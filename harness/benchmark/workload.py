@@ -32,7 +32,8 @@ SHIPPED = project_root() / "campaigns"
 class TopicPlan(Strict):
     """The topic, which is the same for every mode."""
 
-    partitions: int = Field(1, ge=1, le=100)
+    partitions: int = Field(1, ge=1, le=1000)
+    idle_partitions: int = Field(0, ge=0, le=5000, description="of a second topic of each mode, which nobody writes")
     replication: int = Field(3, ge=1, le=9)
     leaders: list[str] = Field(min_length=1, description="racks whose brokers lead")
     settings: TopicSettings = Field(default_factory=dict)
@@ -52,8 +53,8 @@ class Load(Strict):
         1,
         ge=1,
         le=100,
-        description="producers that share the rate: a broker answers one request of a connection after the other, so "
-        "each must send seldom enough that its records do not wait for one another",
+        description="producers that share the rate: below level 3 a broker answers one request of a connection at a "
+        "time, so each must send seldom enough that its records do not wait for one another",
     )
     unanswered_kib: Kibibytes | None = Field(
         None,

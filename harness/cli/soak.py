@@ -72,7 +72,7 @@ def soak(
     level: Annotated[
         int | None,
         typer.Option(
-            metavar="1|2",
+            metavar="1|2|3",
             help="Feature level of rackspan.version.",
             show_default="the distribution's default",
         ),
@@ -92,6 +92,18 @@ def soak(
             "--out", metavar="FOLDER", help="Folder for soak.md, soak.json and check.html.", show_default="build/soak"
         ),
     ] = None,
+    rtt: Annotated[
+        str | None,
+        typer.Option(
+            metavar="TIME", help="Round-trip time between racks, such as 20ms. Needs netns.", show_default="no delay"
+        ),
+    ] = None,
+    loss: Annotated[
+        str | None,
+        typer.Option(
+            metavar="SHARE", help="Packets lost between racks, such as 0.5%. Needs netns.", show_default="no loss"
+        ),
+    ] = None,
 ) -> None:
     """Run cycles of load and faults, read every replica after each cycle, and check for lost acknowledged records."""
     from harness.soak.parts import joined, keep  # here: every command would wait for these imports
@@ -107,9 +119,11 @@ def soak(
         return
     seed = random.SystemRandom().randrange(1 << 31) if seed is None else seed
     data = {"name": "soak", "distribution": distribution, "racks": racks, "controllers": controllers}
-    if level not in (None, 1, 2):
-        raise usage_error(f"invalid level {level}", observed=f"--level {level}", do="choose 1 or 2")
+    if level not in (None, 1, 2, 3):
+        raise usage_error(f"invalid level {level}", observed=f"--level {level}", do="choose 1, 2 or 3")
     data |= at_level(level) if level else {}
+    link = {key: value for key, value in (("rtt", rtt), ("loss", loss)) if value is not None}
+    data |= {"links": {"default": link}} if link else {}
     spec = parse({**data, "backend": backend, "heap": HEAP, "metrics": False})
     kinds = kinds_of(faults, BACKENDS[spec.backend].capabilities)
     progress = ConsoleProgress()

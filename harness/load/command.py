@@ -34,7 +34,7 @@ class Produce:
     """One producer, an open loop. ``rate`` is records per second, ``duration`` seconds, ``size`` bytes of the value.
 
     ``acks`` is 0, 1, all or, with the patched client, min.insync.replicas (-2): the client library checks it.
-    ``connections`` producers take the records in turn: a broker answers one request of a connection after the other.
+    ``connections`` producers take the records in turn, each on its own connection.
     ``arrivals`` is fixed (evenly spaced) or poisson; ``seed`` draws the latter, anew for each stretch from a resume (or
     another rate) on, so that producers with one seed have the same gaps in the same stretch.
     ``unanswered_kib`` makes it a closed loop: each of them waits while this much of what it sent has no answer, and

@@ -139,7 +139,7 @@ def _tested(spec: ClusterSpec) -> dict[str, Any]:
         "racks": ",".join(f"{rack}:{brokers}" for rack, brokers in spec.racks.items()),
         "controllers": spec.controllers,
         "checker": checker_version(),
-    }
+    } | ({"links": {pair: str(link) for pair, link in spec.links.items()}} if spec.links else {})
 
 
 @dataclass

@@ -58,6 +58,7 @@ LONG_TESTS: dict[str, tuple[str, ...]] = {
     "system_tests/recovery/preferred_leader_test.py": (),  # crashes_test
     "system_tests/recovery/second_target_test.py": (),  # crashes_test
     "system_tests/recovery/unclean_election_test.py": (),  # crashes_test
+    "system_tests/replication/streams_test.py": ("Streams.test_the_level_changes_and_a_leader_crashes_under_load",),
     "system_tests/sanity/harness_test.py": ("Harness.test_a_node_that_fails_is_named",),
     "system_tests/sanity/networks_test.py": (),  # harness/tests/network/test_netns_cluster.py
     "system_tests/security/secured_test.py": (),  # harness/tests/tools/test_every_script.py

@@ -27,6 +27,7 @@ _COUNTS = ("Crashes", "PowerCuts", "Fencings", "Moves", "Reassignments", "LevelC
 _MODULE_KEYS = {
     "ElectableSet": {"placements", "live", *_COUNTS},
     "Recovery": {"minimums", "losses", "unclean", "late_metadata"},
+    "FetchStream": set(),
 }
 
 
@@ -151,10 +152,12 @@ def _set(brokers: Iterable[int]) -> str:
 
 def wrapper(check: Check) -> str:
     """The module that gives the constants their values."""
+    without = ", ".join(f'"{rule}"' for rule in check.knocked)
+    if check.module == "FetchStream":
+        return f"---- MODULE {_WRAPPER} ----\nEXTENDS {check.module}\nWithout == {{{without}}}\n====\n"
     names = _names(check)
     placements = [_set(placement) for placement in check.placements] or [_set(range(1, len(names) + 1))]
     racks = " @@ ".join(f"{name} :> {rack}" for name, rack in zip(names, check.racks, strict=True))
-    without = ", ".join(f'"{rule}"' for rule in check.knocked)
     return (
         f"---- MODULE {_WRAPPER} ----\nEXTENDS {check.module}\nCONSTANTS {', '.join(names)}\nRacks == {racks}\n"
         f"Sets == {{{', '.join(placements)}}}\nFirst == [replicas |-> {placements[0]}, leader |-> {names[0]}, "
@@ -164,6 +167,9 @@ def wrapper(check: Check) -> str:
 
 def config(check: Check) -> str:
     """The configuration of TLC."""
+    if check.module == "FetchStream":
+        constants = f"Records = {check.records} Epochs = {check.epochs} Knocked <- Without"
+        return f"CONSTANTS {constants}\nSPECIFICATION Spec\nINVARIANTS {' '.join(check.holds)}\n"
     names = _names(check)
     values: dict[str, object] = {name: name for name in names}
     values |= {"None": "None", "Replicas": f"{{{', '.join(names)}}}", "Records": check.records, "Epochs": check.epochs}

@@ -96,7 +96,7 @@ class PlannedMove(RackTest):
     def test_nothing_is_lost_at_level_2(self) -> None:
         """Records acknowledged during the pause are in a member of the electable set, which leads instead."""
         with self.racks(self.spec("a:2,b:1,c:1", settings=acks.LASTING), [expect.OVERTAKEN]) as kafka:
-            assert kafka.kafka.formatted_level == 2, "not the level of a new cluster any more"
+            assert kafka.kafka.formatted_level >= 2, "not the level of a new cluster any more"
             self.topics(kafka).create("quorum", [[1, 3, 2]], min_insync_replicas=2)
             producer = self.producer(kafka, "quorum", "quorum", acks=acks.QUORUM, rate=50, delivery_timeout_ms=120000)
             producer.wait_totals("the producer to be warm", lambda t: t["acked"] >= 20)

@@ -29,6 +29,7 @@ def checked(change: dict[str, Any], mode: dict[str, Any]) -> workload.Workload:
         ({"cluster": {}}, {}, "cluster: an existing cluster is measured as it is"),
         ({"oracle": True}, {}, "oracle: the logs"),
         ({"topic": {"leaders": "no"}}, {}, "topic.leaders: an existing cluster places"),
+        ({"topic": {"idle_partitions": 9}}, {}, "topic.idle_partitions: an existing cluster"),
         ({"limits": {"rtt_off": 0.2}}, {}, "limits.rtt_off: no delays"),
         ({}, {"distribution": "stock"}, "modes.1.distribution: an existing cluster"),
         ({}, {"level": 1}, "modes.1.level: an existing cluster"),

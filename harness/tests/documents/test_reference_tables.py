@@ -44,6 +44,14 @@ def test_settings_have_their_type_and_default() -> None:
     assert expected and documented == expected
 
 
+def test_broker_settings_have_their_type_and_default() -> None:
+    [source] = _java("PipeliningConfigs").values()
+    defined = re.findall(r"\.define\((\w+), ConfigDef\.Type\.(\w+), (\w+),", source)
+    expected = {re.findall(rf'{name} = "(.+)";', source)[0]: [kind.lower(), value] for name, kind, value in defined}
+    documented = {row[0]: row[1:3] for row in table_rows(read("docs/reference/configuration.md"), "Broker setting")}
+    assert expected and documented == expected
+
+
 def _registered_metrics() -> set[tuple[str, str]]:
     """The name and kind of each metric."""
     return {

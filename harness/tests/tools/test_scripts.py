@@ -81,7 +81,7 @@ def test_settings_unknown_to_stock_are_listed_and_removed(cluster: KafkaCluster)
     assert found.stdout.endswith("preflight --level 0 --remove\n"), found
     document = json.loads(script(*to_stock, "-o", "json").stdout)
     settings = {"acks.all.scope": "isr", "min.insync.racks": "1"}
-    assert document["answer"] == "no" and document["unknownToStock"]["level"] == 2
+    assert document["answer"] == "no" and document["unknownToStock"]["level"] == 3
     assert {"type": "brokers", "name": "", "settings": settings} in document["unknownToStock"]["settings"], document
     removed = script(*to_stock, "--remove")
     assert "Removing min.insync.racks=1 of the cluster default\n" in removed.stderr, removed
@@ -89,7 +89,7 @@ def test_settings_unknown_to_stock_are_listed_and_removed(cluster: KafkaCluster)
     for at_stock in (removed, clean):
         assert at_stock.returncode == 0, at_stock
         assert at_stock.stdout.startswith("The cluster is ready for stock Kafka"), at_stock
-    tool(cluster, "kafka-features", "upgrade", "--feature", "rackspan.version=2")
+    tool(cluster, "kafka-features", "upgrade", "--feature", "rackspan.version=3")
 
 
 @pytest.mark.variant
@@ -102,7 +102,7 @@ def test_the_former_stock_check_lists_and_removes_the_settings(cluster: KafkaClu
     removed = script(*check, "--remove")
     assert (removed.returncode, removed.stdout) == (0, "nothing is set that stock Kafka does not know\n"), removed
     assert script(*check, "--level", "1").returncode == Exit.USAGE
-    tool(cluster, "kafka-features", "upgrade", "--feature", "rackspan.version=2")
+    tool(cluster, "kafka-features", "upgrade", "--feature", "rackspan.version=3")
 
 
 def test_the_preflight_for_stock_knows_every_setting_of_the_patches() -> None:

@@ -134,6 +134,17 @@ final class LevelChangesTest {
     }
 
     @Test
+    void electableSetsPreventOnlyLevelsThatLackThem() throws Exception {
+        try (ControllerFixture controller = controller(3)) {
+            controller.createTopic(List.of(1, 3), Map.of(RACKS, "2"));
+            controller.alterElectable(List.of(1, 3), 1, 3);
+            assertEquals("", reasonsAgainst(controller, 2, UpgradeType.SAFE_DOWNGRADE));
+            assertEquals(LevelObstacles.electableSets(List.of("t")),
+                reasonsAgainst(controller, 1, UpgradeType.SAFE_DOWNGRADE));
+        }
+    }
+
+    @Test
     void toolCanTellRemovableObstaclesFromOthers() throws Exception {
         try (ControllerFixture controller = controller(2)) {
             controller.createTopic(List.of(1, 3), Map.of(RACKS, "2"));

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Properties;
 
 /**
- * Kafka producers that take records in turn, each with a connection of its own: a broker answers one request of a
- * connection after the other, so that on a single one a record also waits for those before it.
+ * Kafka producers that take records in turn, each with a connection of its own. Below level 3, a broker answers
+ * one request of a connection at a time, so on a single one a record also waits for those before it.
  */
 final class Connections implements Producers {
 

@@ -16,7 +16,10 @@ public enum Flag {
     PINNED(10_005),
 
     /** In a BrokerRegistration request: logs were deleted after the broker's clean shutdown. */
-    LOGS_MISSING(10_006);
+    LOGS_MISSING(10_006),
+
+    /** In a partition of a Fetch request of a stream: the leader must send from the fetch offset. */
+    STREAM_START(10_008);
 
     private final int tag;
 

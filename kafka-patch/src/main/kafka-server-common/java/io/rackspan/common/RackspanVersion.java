@@ -17,7 +17,10 @@ public enum RackspanVersion implements FeatureVersion {
     RSV_1(1, MetadataVersion.IBP_4_1_IV0, Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1)),
 
     /** acks=min.insync.replicas loses nothing: the electable set. */
-    RSV_2(2, MetadataVersion.IBP_4_1_IV0, Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1));
+    RSV_2(2, MetadataVersion.IBP_4_1_IV0, Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1)),
+
+    /** An acknowledgement across racks in one round trip: read-ahead and fetch streams. */
+    RSV_3(3, MetadataVersion.IBP_4_1_IV0, Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1));
 
     public static final String FEATURE_NAME = "rackspan.version";
 
@@ -27,7 +30,7 @@ public enum RackspanVersion implements FeatureVersion {
      */
     public static final String RECOVERY_FEATURE = "rackspan.recovery";
 
-    public static final RackspanVersion LATEST_PRODUCTION = RSV_2;
+    public static final RackspanVersion LATEST_PRODUCTION = RSV_3;
 
     private final short level;
     private final MetadataVersion bootstrapMetadataVersion;
@@ -47,6 +50,11 @@ public enum RackspanVersion implements FeatureVersion {
     /** True from the level on at which partitions have electable sets. */
     public static boolean hasElectableSets(short level) {
         return level >= RSV_2.level;
+    }
+
+    /** True from the level at which brokers read ahead and serve fetch streams. */
+    public static boolean hasPipelining(short level) {
+        return level >= RSV_3.level;
     }
 
     /** Words for what to do where something needs a higher level. */

@@ -112,7 +112,8 @@ public final class ControllerFixture implements AutoCloseable {
 
     /** A broker starts, for the first time or again, and is in sync with nothing yet. */
     public void start(int broker, String rack, boolean afterCleanShutdown) throws Exception {
-        Map<String, Short> features = new HashMap<>(Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1, FEATURE, RackspanVersion.RSV_2.featureLevel()));
+        Map<String, Short> features = new HashMap<>(Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1, FEATURE,
+            registersBuild1 ? RackspanVersion.RSV_2.featureLevel() : RackspanVersion.LATEST_PRODUCTION.featureLevel()));
         if (!registersBuild1)
             features.put(RackspanVersion.RECOVERY_FEATURE, (short) 1);
         register(broker, rack, afterCleanShutdown, features);

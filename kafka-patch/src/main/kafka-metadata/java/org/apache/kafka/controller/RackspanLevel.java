@@ -254,7 +254,7 @@ final class RackspanLevel {
 
     private Optional<String> reasonNotToLower(short to) {
         List<String> reasons = to == 0 ? reasonsAgainstStock() : new ArrayList<>();
-        Collection<String> topics = electable.get();
+        Collection<String> topics = RackspanVersion.hasElectableSets(to) ? List.of() : electable.get();
         if (!topics.isEmpty())
             reasons.add(LevelObstacles.electableSets(topics));
         return together(reasons);

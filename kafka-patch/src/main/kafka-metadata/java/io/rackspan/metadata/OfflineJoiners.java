@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.metadata;
+
+import org.apache.kafka.common.message.AlterPartitionRequestData;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntFunction;
+
+/** Replicas that a leader proposes for the ISR while their assigned log directory has failed or was replaced. */
+public final class OfflineJoiners {
+
+    private OfflineJoiners() {
+    }
+
+    /** The ids of such replicas in a proposal; none at level 0. */
+    public static List<Integer> of(short level, PartitionRegistration partition,
+                                   AlterPartitionRequestData.PartitionData proposal,
+                                   IntFunction<BrokerRegistration> brokers) {
+        List<Integer> offline = new ArrayList<>(0);
+        for (AlterPartitionRequestData.BrokerState member : proposal.newIsrWithEpochs()) {
+            int id = member.brokerId();
+            BrokerRegistration broker = brokers.apply(id);
+            if (level > 0 && broker != null && !Replicas.contains(partition.isr, id) &&
+                !broker.hasOnlineDir(partition.directory(id))) {
+                offline.add(id);
+            }
+        }
+        return offline;
+    }
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.common;
+
+import org.apache.kafka.common.config.ConfigDef;
+
+/** The broker settings of read-ahead and fetch streams. */
+public final class PipeliningConfigs {
+
+    public static final String READ_AHEAD_ENABLE = "produce.read.ahead.enable";
+    public static final String FETCH_STREAM_ENABLE = "replica.fetch.stream.enable";
+    public static final String FETCH_STREAM_MIN_RTT_MS = "replica.fetch.stream.min.rtt.ms";
+
+    private static final String SCOPE =
+        " It applies from level 3 of <code>rackspan.version</code>, where <code>min.insync.racks</code> is above 1.";
+
+    public static final ConfigDef CONFIG_DEF = new ConfigDef()
+        .define(READ_AHEAD_ENABLE, ConfigDef.Type.BOOLEAN, true, ConfigDef.Importance.LOW,
+            "Whether the broker appends the next produce request of a connection while earlier requests wait for " +
+            "replication. Appends and responses keep their order." + SCOPE)
+        .define(FETCH_STREAM_ENABLE, ConfigDef.Type.BOOLEAN, true, ConfigDef.Importance.LOW,
+            "Whether a follower keeps several fetch requests waiting at a distant leader, so that new records are " +
+            "sent at once. Both brokers must enable it, and <code>replica.fetch.min.bytes</code> must be 1." + SCOPE)
+        .define(FETCH_STREAM_MIN_RTT_MS, ConfigDef.Type.INT, 4, ConfigDef.Range.atLeast(0), ConfigDef.Importance.LOW,
+            "The round-trip time to a leader from which a follower uses a fetch stream. It returns to ordinary " +
+            "fetches below half of this time. See <code>" + FETCH_STREAM_ENABLE + "</code>.");
+
+    private PipeliningConfigs() {
+    }
+}

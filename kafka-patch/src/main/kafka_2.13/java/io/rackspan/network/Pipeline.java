@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.network;
+
+import kafka.network.RequestChannel;
+
+import org.apache.kafka.common.network.KafkaChannel;
+import org.apache.kafka.common.network.NetworkReceive;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * The unanswered requests of one connection, all of the same type.
+ *
+ * <p>At most one of them is with a handler, so they take effect in order. Responses are sent in the same order. A
+ * request of another type, which includes a SASL handshake, is held until the pipeline is empty. A request leaves the
+ * pipeline only when its response is written, so a client that does not read stops at the limits below.
+ */
+final class Pipeline {
+
+    static final int MAX_REQUESTS = 32;
+    /** No further request is read above this size of the unanswered ones, which bounds the size of their responses. */
+    static final long MAX_REQUEST_BYTES = 16L << 20;
+
+    private static final class Slot {
+        private final RequestChannel.Request request;
+        private RequestChannel.Response response;
+
+        private Slot(RequestChannel.Request request) {
+            this.request = request;
+        }
+    }
+
+    private final ReadAhead.Network network;
+    private final String id;
+    private final short apiKey;
+    private final Deque<Slot> slots = new ArrayDeque<>();
+    /** Null once the connection is closed. */
+    private KafkaChannel channel;
+    private long requestBytes;
+    /** The request that has not had its effect yet, if any. */
+    private RequestChannel.Request handling;
+    private NetworkReceive held;
+    private int throttles;
+    private boolean sending;
+
+    Pipeline(ReadAhead.Network network, String id, RequestChannel.Request first) {
+        this.network = network;
+        this.id = id;
+        this.channel = network.channel(id);
+        this.apiKey = first.header().apiKey().id;
+        if (channel != null) {
+            // Kafka's mute states track a single request. From here on the channel is only muted or not muted.
+            channel.handleChannelMuteEvent(KafkaChannel.ChannelMuteEvent.RESPONSE_SENT);
+        }
+        add(first);
+    }
+
+    /** Keeps a request that must wait for the earlier responses or has lost its connection. Returns whether it did. */
+    boolean hold(NetworkReceive receive, long nowNanos) {
+        if (!isOpen()) {
+            held = receive;
+            return true;
+        }
+        ByteBuffer payload = receive.payload();
+        boolean sameType = payload.remaining() >= Short.BYTES && payload.getShort(payload.position()) == apiKey;
+        // Kafka closes the connection at the first request of an expired session.
+        if (sameType && !channel.serverAuthenticationSessionExpired(nowNanos)) {
+            return false;
+        }
+        held = receive;
+        network.selector().mute(id);
+        return true;
+    }
+
+    /** Returns the held request, with the connection in the state in which Kafka expects to receive one. */
+    NetworkReceive release() {
+        network.selector().unmute(id);
+        return held;
+    }
+
+    void add(RequestChannel.Request request) {
+        slots.add(new Slot(request));
+        requestBytes += request.sizeInBytes();
+        handling = request;
+    }
+
+    void take(RequestChannel.Response response) {
+        if (response instanceof RequestChannel.StartThrottlingResponse) {
+            throttles++;
+            return;
+        }
+        if (response instanceof RequestChannel.EndThrottlingResponse) {
+            throttles--;
+            return;
+        }
+        // Nothing that follows a request that closes the connection may take effect.
+        if (response.request() == handling && !(response instanceof RequestChannel.CloseConnectionResponse)) {
+            handling = null;
+        }
+        if (!(response instanceof RequestChannel.ReadAheadResponse)) {
+            slots.stream().filter(slot -> slot.request == response.request()).forEach(slot -> slot.response = response);
+        }
+    }
+
+    void sent() {
+        sending = false;
+        removeFirst();
+    }
+
+    void closed() {
+        channel = null;
+        if (sending) {
+            sent(); // Kafka has updated the metrics of the response that it was sending.
+        }
+        if (held != null) {
+            try {
+                held.close();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            } finally {
+                held = null;
+            }
+        }
+    }
+
+    /** Sends the next response if it is ready, and mutes or unmutes the connection. */
+    void advance() {
+        while (!sending && !slots.isEmpty() && slots.getFirst().response != null) {
+            RequestChannel.Response response = slots.getFirst().response;
+            if (isOpen() && response instanceof RequestChannel.SendResponse send) {
+                sending = true;
+                network.send().accept(send);
+            } else {
+                removeFirst();
+                network.updateMetrics().accept(response);
+                if (response instanceof RequestChannel.CloseConnectionResponse) {
+                    network.close().accept(id);
+                }
+            }
+        }
+        if (isOpen() && mayRead()) {
+            network.selector().unmute(id);
+        } else if (isOpen()) {
+            network.selector().mute(id);
+        }
+    }
+
+    boolean isEmpty() {
+        return slots.isEmpty() && throttles == 0;
+    }
+
+    boolean holdsRequest() {
+        return held != null;
+    }
+
+    /** The selector drops a channel before it reports the disconnection. */
+    boolean isOpen() {
+        return channel != null && network.channel(id) != null;
+    }
+
+    private boolean mayRead() {
+        return handling == null && held == null && throttles == 0 &&
+            slots.size() < MAX_REQUESTS && requestBytes < MAX_REQUEST_BYTES;
+    }
+
+    private void removeFirst() {
+        requestBytes -= slots.removeFirst().request.sizeInBytes();
+    }
+}

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.network;
+
+import kafka.network.RequestChannel;
+
+import org.apache.kafka.common.network.KafkaChannel;
+import org.apache.kafka.common.network.NetworkReceive;
+import org.apache.kafka.common.network.Selector;
+import org.apache.kafka.common.utils.Time;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Lets a network thread read the next request of a connection while earlier requests wait for their responses.
+ *
+ * <p>Kafka mutes a connection from a request until its response is sent. A handler can end that early with a
+ * {@code ReadAheadResponse}, once the request has had its effect and only waits. The connection then gets a
+ * {@link Pipeline}, which decides about muting until the last response is sent. Other connections keep Kafka's logic.
+ *
+ * <p>Each network thread has one instance, and only that thread uses it.
+ */
+public final class ReadAhead {
+
+    /** The operations of the network thread that a pipeline needs. */
+    record Network(Selector selector, Consumer<RequestChannel.SendResponse> send,
+                   Consumer<RequestChannel.Response> updateMetrics, Consumer<String> close) {
+
+        /** The open or closing channel of a connection, or null. */
+        KafkaChannel channel(String id) {
+            KafkaChannel open = selector.channel(id);
+            return open != null ? open : selector.closingChannel(id);
+        }
+    }
+
+    private final Network network;
+    private final Time time;
+    private final Map<String, Pipeline> pipelines = new HashMap<>();
+    /** Connections whose pipeline is empty except for a held request. */
+    private final List<String> drained = new ArrayList<>();
+
+    public ReadAhead(Selector selector, Time time, Consumer<RequestChannel.SendResponse> send,
+                     Consumer<RequestChannel.Response> updateMetrics, Consumer<String> close) {
+        this.network = new Network(selector, send, updateMetrics, close);
+        this.time = time;
+    }
+
+    /** The requests to process now: held ones whose turn has come, and the received ones that need not be held. */
+    public Collection<NetworkReceive> admit(Collection<NetworkReceive> received) {
+        if (pipelines.isEmpty()) {
+            return received;
+        }
+        List<NetworkReceive> admitted = new ArrayList<>();
+        for (NetworkReceive receive : received) {
+            Pipeline pipeline = pipelines.get(receive.source());
+            if (pipeline == null || !pipeline.hold(receive, time.nanoseconds())) {
+                admitted.add(receive);
+            }
+        }
+        for (String id : drained) {
+            Pipeline pipeline = pipelines.get(id);
+            if (pipeline != null && pipeline.isOpen()) {
+                pipelines.remove(id);
+                admitted.add(pipeline.release());
+            }
+        }
+        drained.clear();
+        return admitted;
+    }
+
+    /** Notes a request that was passed to the handlers. Returns false if its connection has no pipeline. */
+    public boolean received(RequestChannel.Request request) {
+        Pipeline pipeline = pipelines.get(request.context().connectionId);
+        if (pipeline != null) {
+            pipeline.add(request);
+        }
+        return pipeline != null;
+    }
+
+    /** Takes a response or a signal from a handler. Returns false if Kafka has to process it as usual. */
+    public boolean take(RequestChannel.Response response) {
+        String id = response.request().context().connectionId;
+        Pipeline pipeline = pipelines.get(id);
+        if (pipeline == null) {
+            if (!(response instanceof RequestChannel.ReadAheadResponse)) {
+                return false;
+            }
+            pipeline = new Pipeline(network, id, response.request());
+            pipelines.put(id, pipeline);
+        }
+        pipeline.take(response);
+        advance(id, pipeline);
+        return true;
+    }
+
+    /** Notes that a response was sent completely. Returns false if the connection has no pipeline. */
+    public boolean sent(String id) {
+        Pipeline pipeline = pipelines.get(id);
+        if (pipeline != null) {
+            pipeline.sent();
+            advance(id, pipeline);
+        }
+        return pipeline != null;
+    }
+
+    /** Notes that a connection is closed. Its pipeline stays until it has discarded the outstanding responses. */
+    public void closed(String id) {
+        Pipeline pipeline = pipelines.get(id);
+        if (pipeline != null) {
+            pipeline.closed();
+            advance(id, pipeline);
+        }
+    }
+
+    private void advance(String id, Pipeline pipeline) {
+        pipeline.advance();
+        if (!pipeline.isEmpty()) {
+            return;
+        }
+        if (pipeline.holdsRequest()) {
+            drained.add(id);
+            network.selector().wakeup();
+        } else {
+            pipelines.remove(id);
+        }
+    }
+}

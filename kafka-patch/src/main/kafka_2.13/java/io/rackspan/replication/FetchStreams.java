@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.replication;
+
+import kafka.server.ReplicaManager;
+import kafka.server.ReplicaQuota;
+
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.utils.ThreadUtils;
+import org.apache.kafka.server.metrics.KafkaMetricsGroup;
+
+import com.yammer.metrics.core.Meter;
+
+import io.rackspan.common.RackspanVersion;
+import io.rackspan.metadata.RackRules;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** The fetch streams that a broker serves as a leader. */
+public final class FetchStreams {
+
+    public static final String COUNT = "FetchStreamCount";
+    public static final String STARTS = "FetchStreamStartsPerSec";
+
+    /** Enough that a follower that reads from disk does not delay the others. */
+    private static final int THREADS = 4;
+
+    private final ReplicaManager replicas;
+    private final ReplicaQuota quota;
+    private final boolean enabled;
+    private final Meter starts;
+    private final Map<String, WaitingFetches> byConnection = new ConcurrentHashMap<>();
+    /** The lists are immutable. */
+    private final Map<PartitionKey, List<WaitingFetches>> byPartition = new ConcurrentHashMap<>();
+    /** Its threads start with the first stream. */
+    private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(THREADS,
+        ThreadUtils.createThreadFactory("fetch-stream-%d", true), new ThreadPoolExecutor.DiscardPolicy());
+
+    public FetchStreams(ReplicaManager replicas, ReplicaQuota quota, boolean enabled, KafkaMetricsGroup metrics) {
+        this.replicas = replicas;
+        this.quota = quota;
+        this.enabled = enabled;
+        this.starts = metrics.newMeter(STARTS, "streams", TimeUnit.SECONDS);
+        metrics.newGauge(COUNT, byConnection::size);
+        executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    }
+
+    /** True if the request belongs to a stream and this broker serves streams. Otherwise it is an ordinary fetch. */
+    public boolean accepts(FetchRequest request, RackRules rules) {
+        return enabled && rules != null && RackspanVersion.hasPipelining(rules.level()) &&
+            request.isFromFollower() && StreamFields.Request.of(request.data()) != null;
+    }
+
+    /**
+     * Handles an authorized request that {@link #accepts} has accepted.
+     *
+     * @param readAhead lets the broker read the connection's next request
+     */
+    public void handle(String connection, FetchRequest request, Map<Uuid, String> topicNames, Runnable readAhead,
+                       Consumer<FetchResponse> respond) {
+        StreamFields.Request fields = StreamFields.Request.of(request.data());
+        WaitingFetches stream =
+            fields.sequence() == 0 ? open(connection, request.replicaId()) : byConnection.get(connection);
+        if (stream == null) {
+            respond.accept(WaitingFetches.error(Errors.FETCH_SESSION_ID_NOT_FOUND));
+        } else {
+            stream.receive(request, fields, topicNames, readAhead, respond);
+        }
+    }
+
+    /** Tells the streams of a partition that it has new records. */
+    public void appended(TopicIdPartition partition) {
+        if (byPartition.isEmpty()) {
+            return;
+        }
+        // Coordinators may append without a topic id.
+        Uuid topicId = Uuid.ZERO_UUID.equals(partition.topicId())
+            ? replicas.metadataCache().getTopicId(partition.topic()) : partition.topicId();
+        PartitionKey key = new PartitionKey(topicId, partition.partition());
+        byPartition.getOrDefault(key, List.of()).forEach(stream -> stream.appended(key));
+    }
+
+    /** Stops responding. Reads are not interrupted, because an interrupt closes the log file. */
+    public void shutdown() throws InterruptedException {
+        executor.shutdown();
+        executor.awaitTermination(30, TimeUnit.SECONDS);
+    }
+
+    private WaitingFetches open(String connection, int follower) {
+        WaitingFetches opened = new WaitingFetches("broker " + follower + " on connection " + connection,
+            stream -> new LeaderStream(new ReplicaManagerLogs(replicas, quota, follower), watcher(stream)),
+            executor, stream -> byConnection.remove(connection, stream));
+        WaitingFetches previous = byConnection.put(connection, opened);
+        if (previous != null) {
+            previous.close();
+        }
+        starts.mark();
+        return opened;
+    }
+
+    private LeaderStream.Watcher watcher(WaitingFetches stream) {
+        return new LeaderStream.Watcher() {
+            @Override
+            public void watch(PartitionKey key) {
+                byPartition.merge(key, List.of(stream),
+                    (old, added) -> Stream.concat(old.stream(), added.stream()).toList());
+            }
+
+            @Override
+            public void unwatch(PartitionKey key) {
+                byPartition.computeIfPresent(key, (same, old) -> {
+                    List<WaitingFetches> others = old.stream().filter(other -> other != stream).toList();
+                    return others.isEmpty() ? null : others;
+                });
+            }
+        };
+    }
+}

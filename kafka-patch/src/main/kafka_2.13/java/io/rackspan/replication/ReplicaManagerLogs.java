@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.replication;
+
+import kafka.server.ReplicaManager;
+import kafka.server.ReplicaQuota;
+
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.server.storage.log.FetchIsolation;
+import org.apache.kafka.server.storage.log.FetchParams;
+import org.apache.kafka.storage.internals.log.LogReadResult;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+
+import scala.Tuple2;
+import scala.jdk.javaapi.CollectionConverters;
+
+/** Serves a stream with the same reads as an ordinary fetch of a follower, including its replication quota. */
+final class ReplicaManagerLogs implements LeaderLogs {
+
+    private final ReplicaManager replicas;
+    private final ReplicaQuota quota;
+    private final int follower;
+
+    ReplicaManagerLogs(ReplicaManager replicas, ReplicaQuota quota, int follower) {
+        this.replicas = replicas;
+        this.quota = quota;
+        this.follower = follower;
+    }
+
+    @Override
+    public List<Result> report(List<Fetch> positions, long brokerEpoch) {
+        return fetch(positions, brokerEpoch, 0, true);
+    }
+
+    @Override
+    public List<Result> read(List<Fetch> positions, int maxBytes) {
+        return fetch(positions, -1, maxBytes, false);
+    }
+
+    @Override
+    public void sent(TopicIdPartition partition, int bytes) {
+        if (quota.isThrottled(partition.topicPartition())) {
+            quota.record(bytes);
+        }
+        var stats = replicas.brokerTopicStats();
+        boolean isReassignment = replicas.isAddingReplica(partition.topicPartition(), follower);
+        stats.updateBytesOut(partition.topic(), true, isReassignment, bytes);
+        stats.topicStats(partition.topic()).totalFetchRequestRate().mark();
+        stats.allTopicsStats().totalFetchRequestRate().mark();
+    }
+
+    @Override
+    public void caughtUp(TopicIdPartition partition, long timeMs) {
+        var online = replicas.onlinePartition(partition.topicPartition());
+        if (online.isDefined()) {
+            var replica = online.get().getReplica(follower);
+            if (replica.isDefined()) {
+                replica.get().markCaughtUp(timeMs);
+            }
+        }
+    }
+
+    private List<Result> fetch(List<Fetch> positions, long brokerEpoch, int maxBytes, boolean acknowledge) {
+        List<Tuple2<TopicIdPartition, FetchRequest.PartitionData>> named = new ArrayList<>(positions.size());
+        for (Fetch fetch : positions) {
+            if (fetch.partition().topic() != null) {
+                named.add(new Tuple2<>(fetch.partition(), fetch.data()));
+            }
+        }
+        FetchParams params =
+            new FetchParams(follower, brokerEpoch, 0, 0, maxBytes, FetchIsolation.LOG_END, Optional.empty());
+        Iterator<Tuple2<TopicIdPartition, LogReadResult>> read = CollectionConverters.asJava(
+            replicas.readFromLog(params, CollectionConverters.asScala(named), quota, !acknowledge).iterator());
+        List<Result> results = new ArrayList<>(positions.size());
+        for (Fetch fetch : positions) {
+            results.add(fetch.partition().topic() == null
+                ? new Result(FetchResponse.partitionResponse(fetch.partition(), Errors.UNKNOWN_TOPIC_ID), -1, -1)
+                : result(fetch.partition(), read.next()._2()));
+        }
+        return results;
+    }
+
+    private static Result result(TopicIdPartition partition, LogReadResult read) {
+        FetchResponseData.PartitionData data = new FetchResponseData.PartitionData()
+            .setPartitionIndex(partition.partition())
+            .setErrorCode(read.error().code())
+            .setHighWatermark(read.highWatermark())
+            .setLastStableOffset(read.lastStableOffset().orElse(FetchResponse.INVALID_LAST_STABLE_OFFSET))
+            .setLogStartOffset(read.leaderLogStartOffset())
+            .setRecords(read.info().records);
+        read.divergingEpoch().ifPresent(data::setDivergingEpoch);
+        return new Result(data, read.leaderLogEndOffset(), read.fetchTimeMs());
+    }
+}

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.replication;
+
+import kafka.server.BlockingSend;
+import kafka.server.BrokerBlockingSender;
+
+import org.apache.kafka.clients.ClientResponse;
+import org.apache.kafka.clients.NetworkClient;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.AbstractRequest;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.server.network.BrokerEndPoint;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * A fetcher's connection to its leader, which carries either Kafka's blocking requests or a stream. A blocking request
+ * ends the stream, because it would discard the stream's responses.
+ */
+public final class StreamConnection implements BlockingSend {
+
+    /** The limit for the network client. Blocking requests still go one at a time. */
+    public static final int MAX_IN_FLIGHT = StreamWindow.MAX_REQUESTS;
+
+    private static final long POLL_MS = 1000;
+
+    /** A response, and the time since its request was sent. */
+    record Arrival(FetchResponse response, long latencyNanos) {
+    }
+
+    private final BrokerBlockingSender sender;
+    private final NetworkClient client;
+    private final Node leader;
+    private final String node;
+    private final Time time;
+    private final Deque<Long> sentNanos = new ArrayDeque<>();
+    private final Deque<Arrival> arrived = new ArrayDeque<>();
+    private boolean streaming;
+
+    public StreamConnection(BrokerBlockingSender sender, Time time) {
+        this.sender = sender;
+        this.client = sender.client();
+        BrokerEndPoint endPoint = sender.brokerEndPoint();
+        this.leader = new Node(endPoint.id(), endPoint.host(), endPoint.port());
+        this.node = leader.idString();
+        this.time = time;
+    }
+
+    @Override
+    public BrokerEndPoint brokerEndPoint() {
+        return sender.brokerEndPoint();
+    }
+
+    @Override
+    public ClientResponse sendRequest(AbstractRequest.Builder<? extends AbstractRequest> request) {
+        endStream();
+        return sender.sendRequest(request);
+    }
+
+    @Override
+    public void initiateClose() {
+        sender.initiateClose();
+    }
+
+    @Override
+    public void close() {
+        sender.close();
+    }
+
+    @Override
+    public String toString() {
+        return sender.toString();
+    }
+
+    /** Times a trivial request on the open connection. */
+    long measureRoundTripNanos() {
+        long start = System.nanoTime();
+        sendRequest(new ApiVersionsRequest.Builder());
+        return System.nanoTime() - start;
+    }
+
+    /** Begins a stream on the open connection. */
+    void beginStream() {
+        streaming = true;
+    }
+
+    boolean isStreaming() {
+        return streaming;
+    }
+
+    /** Ends the stream, and disconnects if responses are outstanding. */
+    void endStream() {
+        if (!sentNanos.isEmpty()) {
+            client.close(node);
+        }
+        streaming = false;
+        sentNanos.clear();
+        arrived.clear();
+    }
+
+    /** The number of requests whose responses have not been taken. */
+    int outstanding() {
+        return sentNanos.size() + arrived.size();
+    }
+
+    void send(FetchRequest request, int timeoutMs) throws IOException {
+        long deadline = time.milliseconds() + timeoutMs;
+        // The client is not ready while it writes the previous request or re-authenticates.
+        while (!client.isReady(leader, time.milliseconds())) {
+            if (client.connectionFailed(leader) || time.milliseconds() > deadline) {
+                throw new IOException("Connection to " + node + " was lost or did not accept a request within " +
+                    timeoutMs + " ms");
+            }
+            poll(POLL_MS);
+        }
+        var builder = new AbstractRequest.Builder<FetchRequest>(ApiKeys.FETCH, request.version()) {
+            @Override
+            public FetchRequest build(short version) {
+                return request;
+            }
+        };
+        sentNanos.add(System.nanoTime());
+        client.send(client.newClientRequest(node, builder, time.milliseconds(), true), time.milliseconds());
+        poll(0); // The request is the follower's acknowledgement, so it must not wait for the next append.
+    }
+
+    /** Waits for the next response. The client's request timeout bounds the wait. */
+    Arrival take() throws IOException {
+        while (arrived.isEmpty()) {
+            poll(POLL_MS);
+        }
+        return arrived.removeFirst();
+    }
+
+    private void poll(long timeoutMs) throws IOException {
+        for (ClientResponse response : client.poll(timeoutMs, time.milliseconds())) {
+            if (!(response.responseBody() instanceof FetchResponse body)) {
+                throw new IOException("Connection to " + node + " was disconnected before the response was read");
+            }
+            arrived.add(new Arrival(body, System.nanoTime() - sentNanos.removeFirst()));
+        }
+    }
+}

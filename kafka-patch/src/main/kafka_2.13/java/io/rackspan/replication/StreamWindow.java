@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.replication;
+
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * How many requests a follower keeps at the leader, and how closely the leader may answer them.
+ *
+ * <p>The gap spreads the responses over a round trip and bounds their CPU cost. The number of requests follows the
+ * traffic, so an idle stream has one, like an ordinary fetcher. A request is replaced only after its response was
+ * processed, so a slow leader or follower gets fewer and larger responses.
+ */
+final class StreamWindow {
+
+    static final int MAX_REQUESTS = 16;
+
+    private static final int RESPONSES_PER_ROUND_TRIP = 12;
+    private static final int SPARE_REQUESTS = MAX_REQUESTS - RESPONSES_PER_ROUND_TRIP;
+    private static final long MIN_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    /** The round trip is the minimum of this period and the one before, so it can rise again. */
+    private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final long maxWaitNanos;
+    /** When the last responses with records arrived, as a ring. */
+    private final long[] busyNanos = new long[MAX_REQUESTS];
+    private int lastBusy;
+    private long periodStartNanos;
+    private long roundTripNanos;
+    private long previousRoundTripNanos;
+
+    StreamWindow(long roundTripNanos, long maxWaitNanos, long nowNanos) {
+        this.roundTripNanos = roundTripNanos;
+        this.previousRoundTripNanos = roundTripNanos;
+        this.maxWaitNanos = maxWaitNanos;
+        this.periodStartNanos = nowNanos;
+        Arrays.fill(busyNanos, nowNanos - Math.max(IDLE_NANOS, maxWaitNanos + roundTripNanos));
+    }
+
+    /** Notes a response, which took {@code roundTrip} apart from its wait at the leader. */
+    void responded(long roundTrip, boolean hasRecords, long nowNanos) {
+        if (nowNanos - periodStartNanos >= PERIOD_NANOS) {
+            periodStartNanos = nowNanos;
+            previousRoundTripNanos = roundTripNanos;
+            roundTripNanos = Long.MAX_VALUE;
+        }
+        roundTripNanos = Math.min(roundTripNanos, Math.max(0, roundTrip));
+        if (hasRecords) {
+            lastBusy = (lastBusy + 1) % MAX_REQUESTS;
+            busyNanos[lastBusy] = nowNanos;
+        }
+    }
+
+    long roundTripNanos() {
+        return Math.min(roundTripNanos, previousRoundTripNanos);
+    }
+
+    long gapNanos() {
+        return Math.max(MIN_GAP_NANOS, roundTripNanos() / RESPONSES_PER_ROUND_TRIP);
+    }
+
+    /** The number of requests to keep in flight: about as many as records will use before they expire. */
+    int requests(long nowNanos) {
+        if (nowNanos - busyNanos[lastBusy] >= IDLE_NANOS) {
+            return 1;
+        }
+        int recent = 0;
+        for (long arrived : busyNanos) {
+            recent += nowNanos - arrived < maxWaitNanos + roundTripNanos() ? 1 : 0;
+        }
+        long usable = roundTripNanos() / gapNanos() + SPARE_REQUESTS;
+        return (int) Math.min(Math.min(usable, MAX_REQUESTS), 2L * recent + 2);
+    }
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.replication;
+
+import kafka.server.KafkaConfig;
+import kafka.server.RemoteLeaderEndPoint;
+import kafka.server.ReplicaManager;
+import kafka.server.ReplicaQuota;
+
+import org.apache.kafka.clients.FetchSessionHandler;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.utils.LogContext;
+import org.apache.kafka.server.PartitionFetchState;
+import org.apache.kafka.server.ReplicaFetch;
+import org.apache.kafka.server.ResultWithPartitions;
+import org.apache.kafka.server.common.MetadataVersion;
+
+import org.slf4j.Logger;
+
+import io.rackspan.common.PipeliningConfigs;
+import io.rackspan.common.RackspanVersion;
+import io.rackspan.metadata.RackRules;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+import scala.Function0;
+
+/**
+ * Kafka's connection of a fetcher to its leader, which switches to a stream while that pays: a topic of the fetcher
+ * requires more than one rack, and the leader is far enough away. The fetcher thread sees one response at a time, each
+ * for its current positions, exactly as with ordinary fetches.
+ */
+public final class StreamingEndPoint extends RemoteLeaderEndPoint {
+
+    /** The pause after a leader was too near or declined. */
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long REVIEW_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private final Logger log;
+    private final StreamConnection connection;
+    private final KafkaConfig config;
+    private final ReplicaManager replicas;
+    private final ReplicaQuota quota;
+    private final Function0<MetadataVersion> metadataVersion;
+    private final Function0<Object> brokerEpoch;
+    private final boolean enabled;
+    private final long minRoundTripNanos;
+
+    private boolean wanted;
+    private long nextReviewNanos = System.nanoTime();
+    private long nextAttemptNanos = nextReviewNanos;
+    // These belong to the current stream, while the connection has one.
+    private FollowerStream stream;
+    private FollowerPositions positions;
+    private StreamWindow window;
+
+    public StreamingEndPoint(String logPrefix, StreamConnection connection, FetchSessionHandler session,
+                             KafkaConfig config, ReplicaManager replicas, ReplicaQuota quota,
+                             Function0<MetadataVersion> metadataVersion, Function0<Object> brokerEpoch) {
+        super(logPrefix, connection, session, config, replicas, quota, metadataVersion, brokerEpoch);
+        this.log = new LogContext(logPrefix).logger(StreamingEndPoint.class);
+        this.connection = connection;
+        this.config = config;
+        this.replicas = replicas;
+        this.quota = quota;
+        this.metadataVersion = metadataVersion;
+        this.brokerEpoch = brokerEpoch;
+        // A stream sends records at once, which would ignore a minimum size.
+        this.enabled = config.getBoolean(PipeliningConfigs.FETCH_STREAM_ENABLE) && config.replicaFetchMinBytes() <= 1;
+        this.minRoundTripNanos =
+            TimeUnit.MILLISECONDS.toNanos(config.getInt(PipeliningConfigs.FETCH_STREAM_MIN_RTT_MS));
+    }
+
+    @Override
+    public ResultWithPartitions<Optional<ReplicaFetch>> buildFetch(
+        Map<TopicPartition, PartitionFetchState> partitions) {
+        boolean reviewed = enabled && review(partitions.keySet());
+        if (connection.isStreaming()) {
+            Set<TopicPartition> offline = positions.update(partitions, reviewed);
+            if (!wanted || stream.positions().isEmpty()) {
+                end("no partition needs it", 0);
+            } else if (window.roundTripNanos() < minRoundTripNanos / 2) {
+                end("the leader is near", RETRY_NANOS);
+            } else {
+                short version = metadataVersion.apply().fetchRequestVersion();
+                FetchRequest.Builder empty = FetchRequest.Builder.forReplica(version, config.brokerId(),
+                    (Long) brokerEpoch.apply(), config.replicaFetchWaitMaxMs(), 1, Map.of());
+                empty.setMaxBytes(config.replicaFetchResponseMaxBytes());
+                return new ResultWithPartitions<>(Optional.of(new ReplicaFetch(stream.positions(), empty)), offline);
+            }
+        }
+        return super.buildFetch(partitions);
+    }
+
+    @Override
+    public Map<TopicPartition, FetchResponseData.PartitionData> fetch(FetchRequest.Builder request) {
+        if (!connection.isStreaming()) {
+            Map<TopicPartition, FetchResponseData.PartitionData> response = super.fetch(request);
+            if (wanted && System.nanoTime() - nextAttemptNanos >= 0) {
+                beginIfFar();
+            }
+            return response;
+        }
+        boolean completed = false;
+        try {
+            Map<TopicPartition, FetchResponseData.PartitionData> response = exchange(request);
+            completed = true;
+            return response;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            if (!completed) {
+                connection.endStream();
+            }
+        }
+    }
+
+    /** Decides at intervals whether the partitions call for a stream, and returns whether it did so now. */
+    private boolean review(Set<TopicPartition> partitions) {
+        long now = System.nanoTime();
+        if (now - nextReviewNanos < 0) {
+            return false;
+        }
+        nextReviewNanos = now + REVIEW_NANOS;
+        RackRules rules = replicas.metadataCache() == null ? null : replicas.metadataCache().rackRules();
+        wanted = rules != null && RackspanVersion.hasPipelining(rules.level()) &&
+            partitions.stream().anyMatch(partition -> rules.minRacks(partition.topic()) > 1);
+        return true;
+    }
+
+    private void beginIfFar() {
+        nextAttemptNanos = System.nanoTime() + RETRY_NANOS;
+        long roundTrip = Long.MAX_VALUE;
+        try {
+            // A second sample keeps one pause from making a near leader look far.
+            for (int sample = 0; sample < 2 && roundTrip >= minRoundTripNanos; sample++) {
+                roundTrip = Math.min(roundTrip, connection.measureRoundTripNanos());
+            }
+        } catch (Exception e) { // Kafka's Scala code throws undeclared checked exceptions.
+            log.debug("Could not measure the round trip to the leader", e);
+            return;
+        }
+        if (roundTrip >= minRoundTripNanos) {
+            log.info("Starting a fetch stream. The round trip to the leader is {} ms.",
+                TimeUnit.NANOSECONDS.toMillis(roundTrip));
+            nextAttemptNanos = System.nanoTime() + REVIEW_NANOS;
+            stream = new FollowerStream();
+            positions = new FollowerPositions(stream, replicas, quota, config.replicaFetchMaxBytes());
+            long maxWaitNanos = TimeUnit.MILLISECONDS.toNanos(config.replicaFetchWaitMaxMs());
+            window = new StreamWindow(roundTrip, maxWaitNanos, System.nanoTime());
+            connection.beginStream();
+        }
+    }
+
+    /** Reports the changes, fills the window and returns the next response. */
+    private Map<TopicPartition, FetchResponseData.PartitionData> exchange(FetchRequest.Builder empty)
+        throws IOException {
+        while (stream.hasChanges() || connection.outstanding() < window.requests(System.nanoTime())) {
+            FetchRequest request = empty.build();
+            stream.fill(request.data(), (int) TimeUnit.NANOSECONDS.toMicros(window.gapNanos()));
+            connection.send(request, config.replicaSocketTimeoutMs());
+        }
+        StreamConnection.Arrival arrival = connection.take();
+        FetchResponse response = arrival.response();
+        StreamFields.Response fields = StreamFields.Response.of(response.data());
+        if (response.error() != Errors.NONE) {
+            end("the leader returned " + response.error(), REVIEW_NANOS);
+            return Map.of();
+        }
+        if (fields == null) {
+            end("the leader does not serve streams", 6 * RETRY_NANOS);
+            return Map.of();
+        }
+        Map<TopicPartition, FetchResponseData.PartitionData> accepted = stream.accept(response.data());
+        boolean hasRecords = accepted.values().stream().anyMatch(data -> FetchResponse.recordsSize(data) > 0);
+        window.responded(arrival.latencyNanos() - fields.heldNanos(), hasRecords, System.nanoTime());
+        return accepted;
+    }
+
+    private void end(String reason, long pauseNanos) {
+        log.info("Returning to ordinary fetches because {}.", reason);
+        connection.endStream();
+        nextAttemptNanos = System.nanoTime() + pauseNanos;
+    }
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.replication;
+
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.FetchMetadata;
+import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/** The requests of one stream that wait at the leader, and when they are answered. It shares the stream's monitor. */
+final class WaitingFetches {
+
+    private static final Logger LOG = LoggerFactory.getLogger(WaitingFetches.class);
+
+    /** A stream without requests for this long is dropped. A follower that is still there then starts a new one. */
+    private static final long ABANDONED_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long MIN_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private record Waiting(long arrivedNanos, Consumer<FetchResponse> respond) {
+    }
+
+    private final String name;
+    private final LeaderStream stream;
+    private final ScheduledExecutorService executor;
+    private final Consumer<WaitingFetches> onClose;
+    private final Deque<Waiting> waiting = new ArrayDeque<>();
+    private long nextSequence;
+    private long maxWaitNanos;
+    private long gapNanos;
+    private long lastRequestNanos;
+    private long lastFullReportNanos = System.nanoTime();
+    private boolean closed;
+
+    // Appends use these without the monitor.
+    private final Queue<PartitionKey> appended = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean scheduled = new AtomicBoolean();
+    private volatile long nextResponseNanos = System.nanoTime();
+
+    WaitingFetches(String name, Function<WaitingFetches, LeaderStream> stream, ScheduledExecutorService executor,
+                   Consumer<WaitingFetches> onClose) {
+        this.name = name;
+        this.executor = executor;
+        this.onClose = onClose;
+        this.stream = stream.apply(this);
+    }
+
+    static FetchResponse error(Errors error) {
+        return FetchResponse.of(error, 0, FetchMetadata.INVALID_SESSION_ID, new LinkedHashMap<>(), List.of());
+    }
+
+    /**
+     * Applies a request and lets it wait.
+     *
+     * @param readAhead called before the response, once the next request of the connection may be handled
+     */
+    void receive(FetchRequest request, StreamFields.Request fields, Map<Uuid, String> topicNames, Runnable readAhead,
+                 Consumer<FetchResponse> respond) {
+        long now = System.nanoTime();
+        boolean all;
+        synchronized (stream) {
+            if (closed || fields.sequence() != nextSequence++) {
+                close();
+                respond.accept(error(Errors.INVALID_FETCH_SESSION_EPOCH));
+                return;
+            }
+            lastRequestNanos = now;
+            maxWaitNanos = Math.max(MIN_WAIT_NANOS, TimeUnit.MILLISECONDS.toNanos(request.maxWait()));
+            gapNanos = Math.min(maxWaitNanos, TimeUnit.MICROSECONDS.toNanos(fields.gapMicros()));
+            all = now - lastFullReportNanos >= maxWaitNanos;
+            lastFullReportNanos = all ? now : lastFullReportNanos;
+        }
+        guarded(() -> stream.receive(request, fields.sequence(), topicNames, all));
+        synchronized (stream) {
+            if (closed) {
+                stream.close();
+                respond.accept(error(Errors.INVALID_FETCH_SESSION_EPOCH));
+                return;
+            }
+            readAhead.run();
+            waiting.add(new Waiting(now, respond));
+            if (fields.sequence() == 0) {
+                // The follower sends no more until it knows that this leader streams.
+                guarded(() -> respond(true));
+                executor.schedule(this::expire, maxWaitNanos, TimeUnit.NANOSECONDS);
+            } else if (stream.hasWork() && System.nanoTime() - nextResponseNanos >= 0) {
+                guarded(() -> respond(false));
+            } else if (stream.hasWork()) {
+                scheduleResponse();
+            }
+        }
+    }
+
+    /** Notes an append. It never blocks. */
+    void appended(PartitionKey key) {
+        appended.add(key);
+        scheduleResponse();
+    }
+
+    /** Ends the stream and fails its waiting requests. */
+    void close() {
+        synchronized (stream) {
+            closed = true;
+            stream.close();
+            while (!waiting.isEmpty()) {
+                waiting.removeFirst().respond().accept(error(Errors.INVALID_FETCH_SESSION_EPOCH));
+            }
+        }
+        onClose.accept(this);
+    }
+
+    private void scheduleResponse() {
+        if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
+            executor.schedule(this::respondIfDue, nextResponseNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void respondIfDue() {
+        synchronized (stream) {
+            scheduled.set(false);
+            if (System.nanoTime() - nextResponseNanos < 0) {
+                scheduleResponse();
+            } else {
+                guarded(() -> respond(false));
+            }
+        }
+    }
+
+    private void expire() {
+        synchronized (stream) {
+            long now = System.nanoTime();
+            while (!waiting.isEmpty() && now - waiting.getFirst().arrivedNanos() >= maxWaitNanos) {
+                guarded(() -> respond(true));
+            }
+            if (waiting.isEmpty() && now - lastRequestNanos >= ABANDONED_NANOS + maxWaitNanos) {
+                close();
+            } else if (!closed) {
+                long from = waiting.isEmpty() ? now : waiting.getFirst().arrivedNanos();
+                executor.schedule(this::expire, from + maxWaitNanos - now, TimeUnit.NANOSECONDS);
+            }
+        }
+    }
+
+    private void respond(boolean always) {
+        for (PartitionKey key = appended.poll(); key != null; key = appended.poll()) {
+            stream.appended(key);
+        }
+        if (!waiting.isEmpty()) {
+            stream.nextResponse(always).ifPresent(this::send);
+        }
+    }
+
+    private void send(LinkedHashMap<TopicIdPartition, FetchResponseData.PartitionData> partitions) {
+        FetchResponse response =
+            FetchResponse.of(Errors.NONE, 0, FetchMetadata.INVALID_SESSION_ID, partitions, List.of());
+        long now = System.nanoTime();
+        new StreamFields.Response(now - waiting.getFirst().arrivedNanos()).into(response.data());
+        waiting.getFirst().respond().accept(response);
+        waiting.removeFirst();
+        if (!partitions.isEmpty()) {
+            nextResponseNanos = now + gapNanos;
+            if (stream.hasWork()) {
+                scheduleResponse();
+            }
+        }
+    }
+
+    private void guarded(Runnable step) {
+        try {
+            step.run();
+        } catch (RuntimeException e) {
+            LOG.warn("Closing the fetch stream of {}. The follower will start a new one.", name, e);
+            close();
+        }
+    }
+}

@@ -1,0 +1,135 @@
+"""Read-ahead and fetch streams between distant racks leave the same logs as ordinary replication."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from harness.admin.reassignment import reassign
+from harness.common.wait import Pending, wait_for
+from harness.ducktape_support.kafka_service import KafkaRacks
+from harness.recording.metrics import total
+from harness.recording.segment_files import segments
+from harness.recording.segments import stored
+from harness.spec.cluster_spec import ClusterSpec
+from harness.spec.rackspan_level import FEATURE, at_level
+from system_tests.lib import acks, expect, outages
+from system_tests.lib.base import PATIENT, RackTest
+from system_tests.lib.networks import needs_networks
+from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS
+from system_tests.lib.writers import Writers
+
+STREAMS = "kafka_server_ReplicaManager_FetchStreamCount"
+READ_AHEADS = "kafka_server_ReplicaManager_ProduceReadAheadsPerSec_total"
+SECONDS = 120.0
+
+
+class Streams(RackTest):
+    """Three racks of one broker, 30 ms apart."""
+
+    def distant(self, settings: Mapping[str, object] = PATIENT, **more: Any) -> ClusterSpec:
+        """The spec of the cluster."""
+        return self.spec("a:1,b:1,c:1", backend="netns", links={"default": "30ms"}, settings=settings, **more)
+
+    @needs_networks
+    def test_the_level_changes_and_a_leader_crashes_under_load(self) -> None:
+        """Both features start at level 3 and stop below it, and no record is lost or duplicated."""
+        with self.racks(self.distant(**at_level(2)), outages.ALLOWED, shared=False) as kafka:
+            writers = Writers(self, kafka)
+            writers.add("all", EVERY_ORDER, "all", **TWO_RACKS)
+            writers.add("quorum", EVERY_ORDER, acks.QUORUM, **TWO_RACKS)
+            writers.wait_writable()
+            assert (kafka.metric(STREAMS), kafka.metric(READ_AHEADS)) == (0, 0)
+
+            kafka.tool("kafka-features.sh", "upgrade", "--feature", f"{FEATURE}=3")
+            self.wait_metric(kafka, STREAMS, 6, SECONDS)
+            writers.wait_writable()
+            assert kafka.metric(READ_AHEADS) > 0
+
+            outages.crash(kafka, "b1")
+            kafka.kafka.start("b1")
+            kafka.kafka.wait_in_sync()
+            writers.wait_writable()
+
+            kafka.tool("kafka-features.sh", "downgrade", "--feature", f"{FEATURE}=2")
+            self.wait_metric(kafka, STREAMS, 0, SECONDS)
+            writers.wait_writable()
+            writers.finish()
+            for topic in ("all", "quorum"):
+                for partition in range(len(EVERY_ORDER)):
+                    wait_same_bytes(kafka, f"{topic}-{partition}")
+
+    @needs_networks
+    def test_a_compacted_log_is_copied_under_a_throttle(self) -> None:
+        """The new replica's fetcher streams another topic already, so the gaps reach it in a stream."""
+        cleaning = PATIENT | {"log.cleaner.backoff.ms": 200, "log.cleaner.dedupe.buffer.size": 1 << 21}
+        with self.racks(self.distant(cleaning), outages.ALLOWED, shared=False) as kafka:
+            topics = self.topics(kafka)
+            writers = Writers(self, kafka)
+            writers.add("busy", [[1, 2, 3]], "all", **TWO_RACKS)
+            compacted = {"cleanup_policy": "compact", "min_cleanable_dirty_ratio": 0.0, "segment_ms": 100}
+            throttled = {"leader_replication_throttled_replicas": "*", "follower_replication_throttled_replicas": "*"}
+            topics.create("table", [[1, 2]], **TWO_RACKS, **compacted, **throttled)
+            keyed = ("--topic", "table", "--sync", "--property", "parse.key=true", "--property", "key.separator==")
+            lines = [f"{number if number % 3 else 0}={'x' * 2000}\n" for number in range(60)]
+            kafka.tool("kafka-console-producer.sh", *keyed, typed="".join(lines), seconds=SECONDS)
+            wait_for("compaction", lambda: len(stored(kafka.broker(1), "table")) < 45, SECONDS)
+            self.wait_metric(kafka, STREAMS, 2, SECONDS)
+
+            topics.set_broker(1, "leader.replication.throttled.rate", 20_000)
+            topics.set_broker(3, "follower.replication.throttled.rate", 20_000)
+            reassign(kafka.kafka, "table", {0: [1, 2, 3]}, SECONDS)
+            copied = {batch.offset for batch in stored(kafka.broker(3), "table")}
+            assert {number for number in range(60) if number % 3} <= copied and len(copied) < 45, sorted(copied)
+            writers.finish()
+            wait_same_bytes(kafka, "busy-0")
+
+    @needs_networks
+    def test_a_leader_without_the_features(self) -> None:
+        """Its followers return to ordinary fetches, and the two other brokers still stream from each other."""
+        with self.racks(self.distant(), outages.ALLOWED, shared=False) as kafka:
+            kafka.kafka.stop("a1")
+            a1 = kafka.node("a1")
+            off = "replica.fetch.stream.enable=false\nproduce.read.ahead.enable=false\n"
+            a1.host.write(a1.properties_file, a1.host.read(a1.properties_file) + off)
+            kafka.kafka.start("a1")
+            writers = Writers(self, kafka)
+            writers.add("orders", EVERY_ORDER, "all", **TWO_RACKS)
+            declined = "the leader does not serve streams"
+            wait_for("a1 to decline", lambda: all(kafka.logged(node, declined) for node in ("b1", "c1")), SECONDS)
+            self.wait_metric(kafka, STREAMS, 2, SECONDS)
+            writers.wait_writable()
+            writers.finish()
+            own = [sample for sample in kafka.samples() if sample.node == "a1"]
+            assert (total(own, STREAMS), total(own, READ_AHEADS)) == (0, 0)
+
+    @needs_networks
+    def test_a_throttled_producer_re_authenticates_over_tls(self) -> None:
+        """The producer keeps five requests in flight through several sessions and throttles, without a retry."""
+        short_sessions = PATIENT | {"connections.max.reauth.ms": 15_000}
+        with self.racks(self.distant(short_sessions, users=["writer"]), shared=False) as kafka:
+            self.topics(kafka).create("orders", [[1, 2, 3]], **TWO_RACKS)
+            kafka.tool("kafka-acls.sh", "--add", "--allow-principal", "User:writer", "--producer", "--topic", "orders")
+            quota = ("--entity-type", "users", "--entity-name", "writer", "--add-config", "producer_byte_rate=30000")
+            kafka.tool("kafka-configs.sh", "--alter", *quota)
+            alone = {"batch.size": "0", "enable.idempotence": "false"}
+            producer = self.producer(
+                kafka, "writer", "orders", user="writer", rate=30, size=1000, duration=35, retries=0, properties=alone
+            )
+            sent = producer.finish()
+            expect.all_acknowledged(sent, len(sent))
+            read = self.read(kafka, "orders")
+            expect.once_each([sent], read)
+            assert [row["seq"] for row in read] == sorted(row["seq"] for row in read), "appended out of order"
+            assert kafka.metric(READ_AHEADS) >= len(sent)
+
+
+def wait_same_bytes(kafka: KafkaRacks, log: str) -> None:
+    """Asserts that no replica differs from the longest one, and waits until all have its length."""
+
+    def probe() -> bool | Pending:
+        copies = sorted((b"".join(segments(kafka.broker(broker), log)) for broker in (1, 2, 3)), key=len)
+        assert copies[-1] and all(copies[-1].startswith(copy) for copy in copies), f"the replicas of {log} differ"
+        return len(copies[0]) == len(copies[-1]) or Pending(f"sizes {[len(copy) for copy in copies]}")
+
+    wait_for(f"the replicas of {log} to have the same size", probe, SECONDS)
