@@ -109,8 +109,10 @@ public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog) {
         List<LogReport> reports = valid.reports().stream()
             .filter(report -> report.replica() != lostLog && Replicas.contains(after.replicas, report.replica()))
             .toList();
+        // Removing a replica raises the leader epoch. Suspects stay suspects as long as nobody has led.
+        RecoveryState known = before.hasLeader() || after.hasLeader() ? valid : before.recovery.at(before.leaderEpoch);
         RecoveryState next = isOver ? RecoveryState.NONE : new RecoveryState(valid.pinnedRacks(),
-            departures(before, after, valid), after.leaderEpoch, reports, valid.handOverRequest());
+            departures(before, after, known), after.leaderEpoch, reports, valid.handOverRequest());
         if (!next.equals(after.recovery)) {
             next.intoChange(change);
         }
