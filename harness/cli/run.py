@@ -26,7 +26,7 @@ from harness.network.netns_support import attempt
 from harness.test_runner import test_stages
 from harness.test_runner.stage_list import plan_stages
 
-FAR_RACK, PAUSED_FOLLOWER = "far-rack", "paused-follower"
+FAR_RACK, PAUSED_FOLLOWER, ONE_PRODUCER = "far-rack", "paused-follower", "one-producer"
 # Of the outage of a trial run: as many records as its page needs.
 TRIAL_RATE = 30.0
 # As many rounds as a verdict needs, and as many records as a p99 needs.
@@ -59,14 +59,22 @@ def compare(runs: Path, far: Workload, paused: Workload, progress: Progress) -> 
     """
     from harness.benchmark.run import run_bench  # here, as every command would wait for what it imports
 
+    folder = _with_delays(runs, far, "comparing with a paused follower instead", progress)
+    return folder or run_bench(runs, paused, progress=progress)
+
+
+def _with_delays(runs: Path, distant: Workload, otherwise: str, progress: Progress) -> Path | None:
+    """Runs a workload that needs network delays and returns its folder. Without them, notes `otherwise`."""
+    from harness.benchmark.run import run_bench  # as in `compare`
+
     reason = attempt().skip_reason
     if not reason:
         try:
-            return run_bench(runs, far, progress=progress)
+            return run_bench(runs, distant, progress=progress)
         except DelaysNotHeld as e:
             reason = e.brief
-    progress.note(f"cannot simulate a distant rack here ({reason}); comparing with a paused follower instead")
-    return run_bench(runs, paused, progress=progress)
+    progress.note(f"cannot simulate a distant rack here ({reason}); {otherwise}")
+    return None
 
 
 def run(
@@ -85,11 +93,12 @@ def run(
         ),
     ] = None,
 ) -> None:
-    """Build, run the outage tests and the latency comparison on real clusters, and write the report."""
+    """Build, run the outage tests and the latency comparisons on real clusters, and write the report."""
     from harness.benchmark.outage import Stretches, run_outage  # as in `compare`
 
-    far, paused = (
-        on_jvm(w.changed(rounds=rounds, seconds=block, warmup=warmup), jvm or "quick") for w in comparisons()
+    far, paused, one_producer = (
+        on_jvm(w.changed(rounds=rounds, seconds=block, warmup=warmup), jvm or "quick")
+        for w in (*comparisons(), workload.load(ONE_PRODUCER))
     )
     progress = ConsoleProgress()
     install([*BUILD, NETWORKS], progress)
@@ -104,6 +113,8 @@ def run(
         run_outage(report.runs_folder(), stretches=stretches, progress=progress, **trial),
         compare(report.runs_folder(), far, paused, progress),
     ]
+    if beside_stock := _with_delays(report.runs_folder(), one_producer, "skipping the stock comparison", progress):
+        runs.append(beside_stock)
     page = report.write(runs, to or output_root() / "build" / "report", progress)
     reported = json.loads(page.with_name("report.json").read_text(encoding="utf-8"))
     outages = [part["outage"]["summary"] for part in reported["runs"] if part["outage"]]

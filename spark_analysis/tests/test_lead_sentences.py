@@ -35,6 +35,27 @@ def test_the_headline_has_both_latencies(verdict: str, ratios: tuple[float, ...]
     ]
 
 
+@pytest.mark.parametrize(
+    ("rtt_ms", "stock_us", "shown"),
+    [
+        ({"b": 100}, 612_000, True),
+        ({"b": 2, "c": 100}, 612_000, False),
+        ({"b": 0}, 1, False),
+        ({"b": 100}, None, False),
+    ],
+)
+def test_stock_is_compared_in_round_trips(rtt_ms: dict[str, float], stock_us: int | None, shown: bool) -> None:
+    of = {"part": "quiet", "per_thousand": 500}
+    data = {
+        "modes": [{"role": "baseline", "label": "A"}, {"role": "stock", "label": "B"}],
+        "rtt_ms": rtt_ms,
+        "knee": None,
+        "pooled": [{"role": "baseline", "value_us": 108_000, **of}, {"role": "stock", "value_us": stock_us, **of}],
+    }
+    sentence = "far: median latency is 108 ms (1.08 round trips) with A, compared with 612 ms (6.12 round trips) for B."
+    assert headline([{"name": "far", "bench": data}]) == [sentence] * shown
+
+
 def segment(label: str, kind: str, last_ack: float | None, **errors: int) -> dict[str, Any]:
     refusals = [{"name": name, "records": records} for name, records in errors.items()]
     times = {"at_s": 10, "until_s": 20, "first_ack_after_s": 0.2, "last_ack_after_s": last_ack}

@@ -14,7 +14,7 @@ _QUANTILES = (990, 900, 500)
 
 
 def headline(parts: list[dict[str, Any]]) -> list[str]:
-    """One sentence a benchmark that has a candidate: that against the baseline."""
+    """One sentence for each benchmark that compares a candidate with the baseline, or a distant rack with stock."""
     return [sentence for part in parts if part["bench"] for sentence in _beside(part)]
 
 
@@ -22,7 +22,7 @@ def _beside(part: dict[str, Any]) -> list[str]:
     data = part["bench"]
     modes = {m["role"]: m for m in data["modes"]}
     if "candidate" not in modes:
-        return []
+        return _round_trips(part["name"], data, modes)
     new, old = modes["candidate"], modes["baseline"]
     if data.get("knee"):
         return _knee(part["name"], data["knee"], new, old)
@@ -39,6 +39,25 @@ def _beside(part: dict[str, Any]) -> list[str]:
     return [
         f"{part['name']}: {words.percentile(deepest)} latency{during} is {latency['candidate']} with {new['label']}, "
         f"compared with {latency['baseline']} for {old['label']}{_difference(row)}"
+    ]
+
+
+def _round_trips(name: str, data: dict[str, Any], modes: dict[str, dict[str, Any]]) -> list[str]:
+    """The median latencies of both distributions, if all follower racks are equally far away."""
+    distances = set(data["rtt_ms"].values())
+    if len(distances) != 1 or not all(distances) or data["knee"] or "stock" not in modes:
+        return []
+    (rtt_ms,) = distances
+    medians = {
+        row["role"]: f"{_latency(row)} ({row['value_us'] / 1000 / rtt_ms:.2f} round trips)"
+        for row in data["pooled"]
+        if (row["part"], row["per_thousand"]) == ("quiet", 500) and math.isfinite(row["value_us"] or math.inf)
+    }
+    if not {"baseline", "stock"} <= medians.keys():
+        return []
+    return [
+        f"{name}: median latency is {medians['baseline']} with {modes['baseline']['label']}, "
+        f"compared with {medians['stock']} for {modes['stock']['label']}."
     ]
 
 
