@@ -9,6 +9,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
+import org.apache.kafka.common.utils.LogCaptureAppender;
 import org.apache.kafka.test.TestUtils;
 
 import org.junit.jupiter.api.AfterEach;
@@ -88,6 +89,22 @@ final class ReadAheadTest {
         server.expectNoRequest();
         handlers.readAhead(second);
         server.expect(3);
+    }
+
+    @Test
+    void aMalformedRequestDoesNotFailASendOfTheSamePoll() throws IOException {
+        sendProduces(1, 1);
+        Request first = append(1, 1).get(0);
+        try (LogCaptureAppender log = LogCaptureAppender.createAndRegister()) {
+            server.betweenPolls(() -> {
+                client.sendMalformed();
+                server.respond(first);
+            });
+            expectResponses(1);
+            assertThrows(IOException.class, client::receive);
+            server.expectNoRequest();
+            assertEquals(List.of(), log.getMessages().stream().filter(line -> line.contains("send")).toList());
+        }
     }
 
     @Test

@@ -19,6 +19,8 @@ import org.apache.kafka.server.SimpleApiVersionManager;
 import org.apache.kafka.server.common.FinalizedFeatures;
 import org.apache.kafka.server.common.MetadataVersion;
 
+import org.junit.jupiter.api.function.Executable;
+
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -30,7 +32,9 @@ import java.util.Properties;
 
 import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
+import scala.runtime.BoxedUnit;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
@@ -84,6 +88,18 @@ final class ServerFixture implements AutoCloseable {
             body.getErrorResponse(0, Errors.REQUEST_TIMED_OUT.exception()), Option.empty());
     }
 
+    /** Runs an action on the network thread, so that the next poll sees all of its effects at once. */
+    void betweenPolls(Executable action) throws IOException {
+        probe.send(PROBE, ReadAheadTest.metadata());
+        RequestChannel.Request request = expect(PROBE);
+        var response = ReadAheadTest.metadata().getErrorResponse(Errors.REQUEST_TIMED_OUT.exception());
+        handlers().sendResponse(request, response, Option.apply(send -> {
+            assertDoesNotThrow(action);
+            return BoxedUnit.UNIT;
+        }));
+        assertEquals(PROBE, probe.receive());
+    }
+
     @Override
     public void close() throws IOException {
         probe.close();
@@ -108,6 +124,11 @@ final class ServerFixture implements AutoCloseable {
                 request.serializeWithHeader(new RequestHeader(request.apiKey(), request.version(), "", correlationId));
             socket.getOutputStream().write(ByteBuffer.allocate(4 + bytes.remaining()).putInt(bytes.remaining())
                 .put(bytes).array());
+        }
+
+        /** Sends a produce request that ends after its API key. */
+        void sendMalformed() throws IOException {
+            socket.getOutputStream().write(new byte[] {0, 0, 0, 2, 0, 0});
         }
 
         /** The correlation id of the next response. */

@@ -5,14 +5,17 @@ import kafka.network.RequestChannel;
 
 import org.apache.kafka.common.network.KafkaChannel;
 import org.apache.kafka.common.network.NetworkReceive;
+import org.apache.kafka.common.network.NetworkSend;
 import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.utils.Time;
 
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -42,6 +45,8 @@ public final class ReadAhead {
     private final Map<String, Pipeline> pipelines = new HashMap<>();
     /** Connections whose pipeline is empty except for a held request. */
     private final List<String> drained = new ArrayList<>();
+    /** Connections with a pipeline that were closed since the last poll. */
+    private final Set<String> justClosed = new HashSet<>();
 
     public ReadAhead(Selector selector, Time time, Consumer<RequestChannel.SendResponse> send,
                      Consumer<RequestChannel.Response> updateMetrics, Consumer<String> close) {
@@ -51,6 +56,7 @@ public final class ReadAhead {
 
     /** The requests to process now: held ones whose turn has come, and the received ones that need not be held. */
     public Collection<NetworkReceive> admit(Collection<NetworkReceive> received) {
+        justClosed.clear();
         if (pipelines.isEmpty()) {
             return received;
         }
@@ -97,6 +103,12 @@ public final class ReadAhead {
         return true;
     }
 
+    /** The completed sends, without those of connections that a request from the same poll has closed. */
+    public List<NetworkSend> stillOpen(List<NetworkSend> completed) {
+        return justClosed.isEmpty() ? completed
+            : completed.stream().filter(send -> !justClosed.contains(send.destinationId())).toList();
+    }
+
     /** Notes that a response was sent completely. Returns false if the connection has no pipeline. */
     public boolean sent(String id) {
         Pipeline pipeline = pipelines.get(id);
@@ -111,6 +123,7 @@ public final class ReadAhead {
     public void closed(String id) {
         Pipeline pipeline = pipelines.get(id);
         if (pipeline != null) {
+            justClosed.add(id);
             pipeline.closed();
             advance(id, pipeline);
         }
