@@ -78,12 +78,13 @@ final class Availability {
     }
 
     /**
-     * Stock Kafka's elections need an operator when a replica that a reassignment removed at level 0 is still eligible,
-     * and when the last known leader is unfenced before it has assigned its log to a new directory.
+     * Stock Kafka's elections need an operator when a replica that a reassignment removed at level 0 is still eligible
+     * or the last known leader, and when that leader is unfenced before it has assigned its log to a new directory.
      */
     private boolean hasDefectOfStock() {
         PartitionRegistration now = set.registration();
         return !staysProtected && (!set.replicas().containsAll(Replicas.toList(now.elr))
+            || !set.replicas().containsAll(Replicas.toList(now.lastKnownElr))
             || now.elr.length == 0 && now.lastKnownElr.length == 1 && directoryAssigned.contains(now.lastKnownElr[0]));
     }
 
