@@ -40,7 +40,7 @@ final class Guarantee {
     private final List<Degraded> degraded = new ArrayList<>();
     private final List<BitSet> holders = new ArrayList<>();
     /** The rack of each holder of a record when it stored it, by broker. */
-    private final List<Map<Integer, String>> storedIn = new ArrayList<>();
+    private final List<Set<String>> storedIn = new ArrayList<>();
     private final BitSet isAcknowledged = new BitSet();
     /** Records that a high watermark passed without a degrade, with as many racks as were required then. */
     private final BitSet isCommitted = new BitSet();
@@ -81,12 +81,10 @@ final class Guarantee {
         for (Disk.Entry entry : replica.disk.entries) {
             while (holders.size() <= entry.record()) {
                 holders.add(new BitSet());
-                storedIn.add(new HashMap<>());
+                storedIn.add(new HashSet<>());
             }
-            if (!holders.get(entry.record()).get(broker.id)) {
-                holders.get(entry.record()).set(broker.id);
-                storedIn.get(entry.record()).put(broker.id, label(broker));
-            }
+            holders.get(entry.record()).set(broker.id);
+            storedIn.get(entry.record()).add(label(broker));
         }
     }
 
@@ -96,9 +94,8 @@ final class Guarantee {
 
     /** The racks in which brokers stored a record, and those that they are in now: one that moves takes its disk along. */
     private Set<String> racksOf(int record) {
-        Map<Integer, String> stored = storedIn.get(record);
-        Set<String> places = new HashSet<>(stored.values());
-        stored.keySet().forEach(id -> places.add(label(world.broker(id))));
+        Set<String> places = new HashSet<>(storedIn.get(record));
+        holders.get(record).stream().forEach(id -> places.add(label(world.broker(id))));
         return places;
     }
 

@@ -71,6 +71,10 @@ final class SettingChanges {
         return set.registration().leader >= 0 && set.leader().isCurrentLeader();
     }
 
+    private boolean lacksRaisedMinimum(Broker broker) {
+        return broker.isRunning() && broker.settings().minReplicas() < world.settings.minReplicas();
+    }
+
     private void noteEligibleCleared() {
         world.sets.stream().filter(set -> !set.isInSync()).forEach(set -> set.budget.eligibleCleared());
     }
@@ -95,6 +99,10 @@ final class SettingChanges {
             return null;
         }
         int to = from == 2 && choice % 2 == 0 ? 1 : 0;
+        // At level 0, a leader that has not read a raised min.insync.replicas has the known defect of stock Kafka.
+        if (to == 0 && world.brokers.stream().anyMatch(this::lacksRaisedMinimum)) {
+            world.publishAll();
+        }
         String refusal = to == 1 ? world.controller.setLevel(1) : world.lower();
         if (to == 0) {
             world.publishAll();
