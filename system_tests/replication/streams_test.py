@@ -59,6 +59,21 @@ class Streams(RackTest):
                 for partition in range(len(EVERY_ORDER)):
                     wait_same_bytes(kafka, f"{topic}-{partition}")
 
+    def test_appended_batches_are_not_duplicated_after_a_restart(self) -> None:
+        """Followers hang, so the leader appends five batches without responding, and then every broker restarts."""
+        with self.racks(self.spec("a:1,b:1,c:1", settings=PATIENT), outages.ALLOWED, shared=False) as kafka:
+            writers = Writers(self, kafka)
+            writers.add("orders", [[1, 2, 3]], "all", **TWO_RACKS)
+            writers.wait_writable()
+            leader = kafka.broker(1)
+            kafka.kafka.pause(["b1", "c1"])
+            appended = len(stored(leader, "orders"))
+            wait_for("three more batches", lambda: len(stored(leader, "orders")) >= appended + 3, SECONDS)
+            outages.crash(kafka, "a1", "b1", "c1")
+            kafka.kafka.start(["a1", "b1", "c1"])
+            writers.wait_writable()
+            writers.finish()
+
     @needs_networks
     def test_a_compacted_log_is_copied_under_a_throttle(self) -> None:
         """The new replica's fetcher streams another topic already, so the gaps reach it in a stream."""

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package org.apache.kafka.storage.internals.log;
+
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.server.util.MockTime;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+import java.io.File;
+import java.io.IOException;
+import java.util.List;
+import java.util.OptionalLong;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Two producers write seven batches of two records each, in turn, and the broker then loads a snapshot. */
+final class RecentBatchesTest {
+
+    private static final int BATCHES = 7;
+    private static final int EXPIRATION_MS = 60_000;
+    private static final long IDEMPOTENT = 1;
+    private static final long TRANSACTIONAL = 2;
+
+    private final MockTime time = new MockTime();
+    private final ProducerStateManagerConfig config = new ProducerStateManagerConfig(EXPIRATION_MS, false);
+
+    @TempDir
+    private File folder;
+
+    private ProducerStateManager manager() throws IOException {
+        return new ProducerStateManager(new TopicPartition("t", 0), folder, EXPIRATION_MS, config, time);
+    }
+
+    /** Timestamps fall, which clients may cause. */
+    private ProducerStateManager written() throws IOException {
+        ProducerStateManager manager = manager();
+        for (int batch = 0; batch < BATCHES; batch++) {
+            for (long producer : List.of(IDEMPOTENT, TRANSACTIONAL)) {
+                long offset = manager.mapEndOffset();
+                ProducerAppendInfo append = manager.prepareUpdate(producer, AppendOrigin.REPLICATION);
+                append.appendDataBatch((short) 0, 2 * batch, 2 * batch + 1, time.milliseconds() - batch,
+                    new LogOffsetMetadata(offset), offset + 1, producer == TRANSACTIONAL);
+                manager.update(append);
+                manager.updateMapEndOffset(offset + 2);
+            }
+        }
+        return manager;
+    }
+
+    private ProducerStateManager reloaded() throws IOException {
+        ProducerStateManager manager = manager();
+        manager.truncateAndReload(0, 4 * BATCHES, time.milliseconds());
+        return manager;
+    }
+
+    private static List<String> batches(ProducerStateManager manager, long producer) {
+        return manager.lastEntry(producer).orElseThrow().batchMetadata().stream()
+            .map(batch -> batch.firstSeq() + "-" + batch.lastSeq() + " at " + batch.firstOffset()).toList();
+    }
+
+    @Test
+    void allRecentBatchesAndTheOpenTransactionSurvive() throws IOException {
+        config.keepRecentBatches();
+        ProducerStateManager before = written();
+        before.takeSnapshot();
+        ProducerStateManager after = reloaded();
+        assertEquals(5, batches(after, IDEMPOTENT).size());
+        assertEquals(batches(before, IDEMPOTENT), batches(after, IDEMPOTENT));
+        assertEquals(batches(before, TRANSACTIONAL), batches(after, TRANSACTIONAL));
+        assertEquals(OptionalLong.of(2), after.firstUndecidedOffset());
+    }
+
+    @Test
+    void withoutReadAheadTheSnapshotHasOneEntryForEachProducer() throws IOException {
+        assertEquals(2, ProducerStateManager.readSnapshot(written().takeSnapshot(false).orElseThrow()).size());
+    }
+
+    @Test
+    void aBrokerThatDoesNotMergeEntriesEndsWithTheLastBatch() throws IOException {
+        config.keepRecentBatches();
+        List<ProducerStateEntry> entries =
+            ProducerStateManager.readSnapshot(written().takeSnapshot(false).orElseThrow());
+        ProducerStateManager stock = manager();
+        entries.forEach(stock::loadProducerEntry);
+        assertEquals(List.of("12-13 at 24"), batches(stock, IDEMPOTENT));
+        assertEquals(OptionalLong.of(2), stock.firstUndecidedOffset());
+        long last = stock.lastEntry(IDEMPOTENT).orElseThrow().lastTimestamp();
+        assertTrue(entries.stream().allMatch(entry -> entry.lastTimestamp() <= last), "an entry outlives the last");
+    }
+}
