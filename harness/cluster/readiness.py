@@ -18,7 +18,7 @@ class NodeFailed(RackspanError):
 
     def __init__(self, node: KafkaNode) -> None:
         super().__init__(
-            f"{node.name} (rack {node.node.rack}) exited during startup",
+            f"{node.name} (rack {node.node.rack}) ended while it was starting",
             observed=node.last_error() or "no output",
             do=f"read `rackspan logs {node.name}`; the node's files were kept",
         )

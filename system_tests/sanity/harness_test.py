@@ -52,7 +52,7 @@ class Harness(RackTest):
             with self.racks(spec):
                 raise AssertionError("the cluster started with a setting that is no number")
         except RackspanError as e:
-            assert e.what == "a1 (rack a) exited during startup", e.what
+            assert e.what == "a1 (rack a) ended while it was starting", e.what
             assert "Invalid value none for configuration num.io.threads: Not a number of type INT" in e.observed, (
                 e.observed
             )

@@ -208,7 +208,7 @@ def test_a_node_that_fails_is_kept_with_its_error(home: Path) -> None:
     spec = small("broken", nodes={"a1": {"settings": {"num.io.threads": "many"}}})
     with pytest.raises(RackspanError) as e:
         KafkaCluster.up(spec, seconds=30)
-    assert e.value.what == "a1 (rack a) exited during startup"
+    assert e.value.what == "a1 (rack a) ended while it was starting"
     assert "Invalid value many for configuration num.io.threads" in e.value.observed
     assert e.value.do == "read `rackspan logs a1`; the node's files were kept"
     shown = rackspan("status", "-o", "json", home=home)

@@ -92,7 +92,7 @@ def test_the_old_settings_function_returns_one_value_for_each_topic(monkeypatch:
 def test_constructors_accept_old_field_names_and_the_old_order() -> None:
     with pytest.deprecated_call():
         assert old("harness.program:Finished")(code=0, printed="", told="said").reported == "said"
-        assert old("harness.net.links:LinkState")(unplugged=["a1"]).disconnected == ["a1"]
+        assert old("harness.net.links:LinkState")(racks=["a"], unplugged=["a1"]).disconnected == ["a1"]
         produce = pkgutil.resolve_name("harness.load.command:Produce")("p", "host:1", "t", Path(), 10, 2, 512, "1")
         assert (produce.size, produce.acks, produce.arrivals) == (512, "1", "fixed")
         client = old("harness.clients.roster:Client")("key", "Title", "python", True, "a remedy")
