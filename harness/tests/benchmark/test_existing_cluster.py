@@ -75,8 +75,9 @@ def test_two_producer_settings_are_compared_and_other_topics_are_untouched(
     assert Topics(shared.bootstrap).high_watermark("plain") == 0 and not (tmp_path / "home" / "clusters").exists()
 
     (run,) = json.loads((tmp_path / "page" / "report.json").read_text())["runs"]
-    assert {p["producer"]: p["linger_ms"] for p in run["producers"]} == {"batched": 20, "plain": 0}
-    assert all(p["topic"].startswith(TOPIC_PREFIX) and p["partitions"] == 3 for p in run["producers"])
+    producers = [event["data"] for event in read_events(runs_folder() / run["run_id"]) if event["name"] == "producer"]
+    assert {p["producer"]: p["linger_ms"] for p in producers} == {"batched": 20, "plain": 0}
+    assert all(p["topic"].startswith(TOPIC_PREFIX) and p["partitions"] == 3 for p in producers)
     assert {row["role"] for row in run["bench"]["outcomes"] if row["outcome"] == "OK"} == {"baseline", "candidate"}
     assert [sorted(replicas) for replicas in run["spec"]["replicas"]] == [[1, 2, 3]] * 3
     assert "acks=all linger.ms=20 compression.type=lz4" in (tmp_path / "page" / "report.html").read_text()
