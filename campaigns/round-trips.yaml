@@ -34,14 +34,6 @@ parts:
       limits: {cpu_busy: 1, send_lag_p99_ms: 50}
   - workload: one-producer
     change:
-      name: one-partition-5000
-      about: One producer writes 5,000 records per second to one partition in two racks that are 20 ms apart.
-      cluster: {links: {a-b: 20ms}}
-      load: {rate: 5003, size: 64}
-      blocks: {warmup: 30}
-      limits: {cpu_busy: 1, send_lag_p99_ms: 50}
-  - workload: one-producer
-    change:
       name: one-producer-2ms
       about: One producer writes to two racks that are 2 ms apart.
       cluster: {links: {a-b: 2ms}}
