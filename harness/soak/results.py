@@ -160,7 +160,7 @@ def lost_to_elections(verdicts: Sequence[dict[str, Any]]) -> str:
     lost = sum(v.get("allowed", {}).get("lost-to-election", 0) for v in verdicts)
     by_set = sum(v["totals"].get("acknowledged_by_set", 0) for v in verdicts)
     if by_set:
-        return f"{by_set} records acknowledged with acks=min.insync.replicas at level 2: none may be lost"
+        return f"{by_set} records acknowledged with acks=min.insync.replicas by an electable set: none may be lost"
     if not acknowledged:
         return ""
     records = f"{lost} of {acknowledged} records acknowledged with acks=min.insync.replicas"

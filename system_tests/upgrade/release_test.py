@@ -32,6 +32,8 @@ class ReleaseUpgrade(RackTest):
                 kafka.kafka.wait_in_sync()
                 writers.wait_writable()
 
+            kafka.tool("kafka-features.sh", "upgrade", "--feature", "rackspan.version=3")
+            writers.wait_writable()
             outages.crash(kafka, "a1", "b1")
             assert outages.leaderless(kafka, ["quorum"]), "no electable set consisted of the two crashed brokers"
             kafka.kafka.start(["a1", "b1"])

@@ -259,7 +259,7 @@ def test_losses_that_level_1_allows_are_counted_and_printed() -> None:
     assert soak.good and soak.plain()["cycles"][1]["allowed"] == {"lost-to-election": 3}
     level_2 = _GOOD | {"totals": _TOTALS | {"acknowledged_by_set": 7}}
     assert soak_of(level_2, level_2).text().splitlines()[-1] == (
-        "14 records acknowledged with acks=min.insync.replicas at level 2: none may be lost"
+        "14 records acknowledged with acks=min.insync.replicas by an electable set: none may be lost"
     )
 
 
@@ -293,7 +293,7 @@ def test_a_cycle_is_printed_as_unknown_only_with_what_was_not_checked() -> None:
     level_2 = _GOOD | {"totals": _TOTALS | {"acknowledged_by_set": 7}}
     assert soak_of(level_2).cycles[0].lines() == [
         "no anomaly, 8 acknowledged",
-        "7 records acknowledged with acks=min.insync.replicas at level 2: none may be lost",
+        "7 records acknowledged with acks=min.insync.replicas by an electable set: none may be lost",
     ]
 
 
@@ -316,8 +316,10 @@ def test_only_a_distribution_with_levels_has_producers_with_acks_min_insync_repl
 
 def test_a_new_cluster_is_at_the_highest_level_of_its_distribution() -> None:
     patches = find("rackspan").patches
-    assert formatted_level({}, patches) == 2
-    assert formatted_level({}, [p for p in patches if p != "electable-set.patch"]) == 1
+    assert formatted_level({}, patches) == 3
+    earlier = [p for p in patches if p != "fetch-stream.patch"]
+    assert formatted_level({}, earlier) == 2
+    assert formatted_level({}, [p for p in earlier if p != "electable-set.patch"]) == 1
     assert formatted_level({}, []) == 0
     assert formatted_level({"rackspan.version": 1}, patches) == 1
 
