@@ -319,6 +319,8 @@ def _links(cluster: KafkaCluster) -> dict[str, Any]:
     if not cluster.state.spec.links:
         return {}
     observed = cluster.links.tune(_RTT_SAMPLES, _RTT_ROUNDS)
+    if not observed:
+        return {}
     return {"rtt_off": round(max(s.off for s in observed), 3), "rtt": [s.as_dict() for s in observed]}
 
 

@@ -11,6 +11,7 @@ import yaml
 from typer.testing import CliRunner
 
 from harness.benchmark import workload
+from harness.benchmark.run import run_bench
 from harness.cli import report
 from harness.cli.app import app
 from harness.cli.report import Analysis
@@ -224,3 +225,27 @@ def test_the_main_job_pauses_a_follower_where_delays_are_not_held(
         "cannot simulate a distant rack here (the delays between racks differ from the requested ones: a-b "
     )
     assert notes[0].endswith("paused follower instead")
+
+
+@pytest.mark.cluster
+@pytest.mark.variant
+def test_a_link_without_delay_is_not_measured_and_idle_partitions_exist(home: Path, tmp_path: Path) -> None:
+    if skip_reason := attempt().skip_reason:
+        pytest.skip(f"this machine cannot have networks: {skip_reason}")
+    change = {
+        "cluster": SMALL["cluster"] | {"backend": "netns", "links": {"a-b": "0ms"}},
+        "topic": SMALL["topic"] | {"idle_partitions": 3},
+        "blocks": {"rounds": 1, "seconds": 1, "settle": 0, "warmup": 1},
+        "fault": None,
+        "oracle": False,
+    }
+    folders: set[str] = set()
+
+    class Watching(Notes):
+        def step(self, label: str) -> Any:
+            folders.update(path.name for path in home.rglob("all.idle-*"))
+            return super().step(label)
+
+    run = run_bench(tmp_path / "runs", workload.checked(SMALL | change, "a test"), progress=Watching())
+    assert not any("rtt" in event["data"] for event in run_folder.read_events(run))
+    assert folders == {"all.idle-0", "all.idle-1", "all.idle-2"}
