@@ -47,6 +47,9 @@ def test_each_distribution_knows_its_own_settings() -> None:
         "min.insync.racks.shadow",
         "acks.all.scope",
         "min.insync.replicas.inconsistent.action",
+        "produce.read.ahead.enable",
+        "replica.fetch.stream.enable",
+        "replica.fetch.stream.min.rtt.ms",
     }
     assert not stock.keys() - ours.keys()
     assert ours["min.insync.racks"] == stock["min.insync.replicas"] == "cluster-wide"
