@@ -33,7 +33,10 @@ def start_level_jar(level: int, libs: Path, jar: Path, source: Path | None = Non
         raise environment_error("the patched source of Feature is missing", observed=str(e), do=do) from None
     if _BEGINS not in text:
         raise _refused(source, f"it has no line `{_BEGINS.strip()}`")
-    line = f"        if (this == RACKSPAN_VERSION) return fromFeatureLevel((short) {level}, true);\n"
+    # Feature rejects a default whose dependencies an older metadata version lacks.
+    chosen = f"fromFeatureLevel((short) {level}, true)"
+    applies = f"this == RACKSPAN_VERSION && metadataVersion.isAtLeast({chosen}.bootstrapMetadataVersion())"
+    line = f"        if ({applies}) return {chosen};\n"
     jar.parent.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as folder:
         changed = Path(folder, "Feature.java")
