@@ -14,6 +14,7 @@ Function = Callable[..., Any]
 
 FETCH_LOGGER = "kafka.cluster.Partition"
 COMPARED = "two-racks"  # the campaign that the main job ran
+TRIAL = {"name": "outage", "racks": "a:2,b:2,c:1", "controllers": 1}  # the cluster of its short outage
 
 
 def settings(endpoints: Iterable[str], topics: Iterable[str], name: str, seconds: float = 3.0) -> dict[str, str]:

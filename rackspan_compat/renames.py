@@ -155,6 +155,7 @@ NAMES: dict[str, str] = {
     "harness.backends.ssh:OPTIONS": "harness.backends.ssh_connection:OPTIONS",
     "harness.cli.output:Ticks": "harness.cli.output:ConsoleProgress",
     "harness.cli.run:COMPARED": "rackspan_compat.adapters:COMPARED",
+    "harness.cli.run:TRIAL": "rackspan_compat.adapters:TRIAL",
     "harness.cli.test:PLAN": "harness.test_runner.stage_list:PLAN",
     "harness.cli.test:SHORT": "harness.test_runner.stage_list:SHORT",
     "harness.cli.test:tell_troubles": "harness.cli.test:report_failures",

@@ -102,6 +102,10 @@ def test_constructors_accept_old_field_names_and_the_old_order() -> None:
         assert old("harness.scenarios.cpu:Ticks").parse("cpu 10 0 5 80 3 0 0 2\n").busy == 17
 
 
+def test_the_cluster_of_the_short_outage_keeps_its_name() -> None:
+    assert old("harness.cli.run:TRIAL") == {"name": "outage", "racks": "a:2,b:2,c:1", "controllers": 1}
+
+
 def test_a_soak_cycle_without_a_load_client_gets_its_own(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     calls = []
     monkeypatch.setattr(scenarios, "resident_of", lambda cluster: nullcontext(f"client of {cluster}"))
