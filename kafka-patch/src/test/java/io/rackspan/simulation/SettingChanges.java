@@ -79,12 +79,17 @@ final class SettingChanges {
         world.sets.stream().filter(set -> !set.isInSync()).forEach(set -> set.budget.eligibleCleared());
     }
 
+    /** True for a raise directly to level 3, and for a downgrade that gives up only that level. */
+    private static boolean involvesLevel3(int choice) {
+        return (choice >> 16) % 4 == 3;
+    }
+
     String raise(int choice) {
         int from = world.controller.level();
-        if (from == 2) {
+        if (from == 3) {
             return null;
         }
-        int to = from == 1 ? 2 : 1 + choice % 2;
+        int to = from == 2 || involvesLevel3(choice) ? 3 : from == 1 ? 2 : 1 + choice % 2;
         String refusal = world.raise(to);
         if (from == 0 && !isLate(choice)) {
             world.publishAll();
@@ -98,12 +103,12 @@ final class SettingChanges {
         if (from == 0) {
             return null;
         }
-        int to = from == 2 && choice % 2 == 0 ? 1 : 0;
+        int to = from == 3 && involvesLevel3(choice) ? 2 : from >= 2 && choice % 2 == 0 ? 1 : 0;
         // At level 0, a leader that has not read a raised min.insync.replicas has the known defect of stock Kafka.
         if (to == 0 && world.brokers.stream().anyMatch(this::lacksRaisedMinimum)) {
             world.publishAll();
         }
-        String refusal = to == 1 ? world.controller.setLevel(1) : world.lower();
+        String refusal = to > 0 ? world.controller.setLevel(to) : world.lower();
         if (to == 0) {
             world.publishAll();
         }

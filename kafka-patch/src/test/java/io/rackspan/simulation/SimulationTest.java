@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.simulation;
 
+import io.rackspan.common.RackspanVersion;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
@@ -77,6 +80,14 @@ final class SimulationTest {
         assertTrue(text.contains("rackspan.version is raised to 1: Settings[minReplicas=1, minRacks=2]"), text);
         assertTrue(text.contains("3 restarts from the stock distribution and is refused"), text);
         assertEquals("nothing is violated", story.get(story.size() - 1), text);
+    }
+
+    @Test
+    void everyLevelIsSimulated() {
+        Set<Integer> levels = new HashSet<>();
+        for (long seed = 0; seed < 100; seed++)
+            levels.add(History.random(seed, Simulate.LENGTH, Peril.SURVIVED).setup().level());
+        assertEquals(RackspanVersion.values().length, levels.size(), levels.toString());
     }
 
     @Test

@@ -29,7 +29,7 @@ final class Swarm {
     private final Set<Integer> slowReaders = new HashSet<>();
     private final int favourite;
     private final int plainSteps;
-    /** At level 2, what is written with acks=all is written with acks=min.insync.replicas. */
+    /** From level 2, what is written with acks=all is written with acks=min.insync.replicas. */
     private final boolean writesByQuorum;
 
     Swarm(Random random, Setup setup, Set<Peril> perils) {
@@ -49,7 +49,7 @@ final class Swarm {
             if (random.nextInt(4) == 0)
                 slowReaders.add(id);
         }
-        writesByQuorum = setup.level() == 2 && random.nextInt(3) > 0;
+        writesByQuorum = setup.level() >= 2 && random.nextInt(3) > 0;
         favourite = 1 + random.nextInt(brokers);
         plainSteps = new int[] {4, 8, 25, 1000}[random.nextInt(4)];
     }

@@ -50,7 +50,7 @@ final class SimulatedRequests {
     static BrokerRegistrationRequestData registration(int broker, boolean stock, boolean withRecovery) {
         Map<String, Short> features = new HashMap<>(Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1));
         if (!stock) {
-            features.put(RackspanVersion.FEATURE_NAME, (short) 2);
+            features.put(RackspanVersion.FEATURE_NAME, RackspanVersion.LATEST_PRODUCTION.featureLevel());
         }
         if (!stock && withRecovery) {
             features.put(RackspanVersion.RECOVERY_FEATURE, (short) 1);
