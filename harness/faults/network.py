@@ -109,6 +109,24 @@ def disconnected(cluster: KafkaCluster, node: str, *, events: Events | None = No
     return _of_node("disconnected", cluster, node, links.disconnect, links.connect, events, {})
 
 
+def dark_rack(cluster: KafkaCluster, rack: str, *, events: Events | None = None) -> AbstractContextManager[None]:
+    """Every node of a rack is off the network, also for clients, for the time of a `with` block. No connection is
+    reset. Set `fast_reconnect: false` in the spec to measure this fault.
+    """
+    links = cluster.links
+    chosen, data = reported(cluster, f"rack:{rack}")
+
+    def begin() -> None:
+        for node in chosen:
+            links.disconnect(node.name)
+
+    def heal() -> None:
+        for node in chosen:
+            links.connect(node.name)
+
+    return fault(f"dark_rack {rack}", begin, heal, events, data)
+
+
 @contextmanager
 def _of_node(
     what: str,

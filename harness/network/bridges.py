@@ -17,6 +17,7 @@ GATEWAY = 254
 _BURST, _QUEUED_MS = 65_536, 200  # bytes that pass at once; how long packets wait before they are lost
 _ROOT = 0xFFFFFFFF  # of what shapes an interface
 _RTO_MAX = "/proc/sys/net/ipv4/tcp_rto_max_ms"  # since Linux 6.15
+_NUD_PERMANENT = 0x80
 
 
 def build(plan: Plan) -> dict[str, int]:
@@ -40,7 +41,11 @@ def build(plan: Plan) -> dict[str, int]:
             networks[node.name] = new_network()
             cable(router, port_of(plan, node.name), interface(racks, node.rack), networks[node.name])
             with _inside(networks[node.name]):
-                _host(node.address, gateway(plan, node.rack))
+                mac = _host(node.address, gateway(plan, node.rack), plan.spec.fast_reconnect)
+            if not plan.spec.fast_reconnect:
+                # Without a permanent entry, ARP fails for a disconnected host and ends connection attempts after 3 s.
+                bridge = _index(router, interface(racks, node.rack))
+                router.neigh("add", dst=node.address, lladdr=mac, ifindex=bridge, state=_NUD_PERMANENT)
     return networks
 
 
@@ -100,15 +105,17 @@ def _here() -> int:
     return os.open("/proc/thread-self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
 
 
-def _host(address: str, via: str) -> None:
-    """Sets up the network that this thread is in as a host's."""
-    with suppress(FileNotFoundError):
-        sysctl(_RTO_MAX, "1000")  # else a connection tries again only long after a cut has healed
+def _host(address: str, via: str, fast_reconnect: bool) -> str:
+    """Sets up the network that this thread is in as a host's, and returns its MAC address."""
+    if fast_reconnect:
+        with suppress(FileNotFoundError):
+            sysctl(_RTO_MAX, "1000")  # else a connection tries again only long after a cut has healed
     with IPRoute() as host:
         _up(host, "lo")
         host.addr("add", index=_index(host, "eth0"), address=address, prefixlen=24)
         _up(host, "eth0")
         host.route("add", dst="default", gateway=via)
+        return str(host.get_links(_index(host, "eth0"))[0].get_attr("IFLA_ADDRESS"))
 
 
 def _up(routes: IPRoute, name: str) -> None:

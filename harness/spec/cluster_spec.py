@@ -150,6 +150,11 @@ class ClusterSpec(Strict):
         default_factory=dict,
         description='round-trip times between racks, as {default: 2ms, a-c: {rtt: 20ms, jitter: 1ms, loss: "0.1%"}}',
     )
+    fast_reconnect: bool = Field(
+        True,
+        description="on netns, cap TCP's retransmission time at 1 s and report disconnected hosts as unreachable; "
+        "false keeps Linux's backoff and drops packets silently, as in a real outage",
+    )
     controllers: int = Field(3, ge=1, le=9, description="dealt over the racks in turn")
     profile: Profile = Field("fast-failover", description="fault-detection times: tuned for tests, or Kafka's own")
     jvm: Literal["quick", "full"] = Field(
