@@ -167,6 +167,24 @@ class Copy:
         return ["copy", *_flags(options), *_properties(self.properties)]
 
 
+@dataclass(frozen=True)
+class Consume:
+    """Reads a topic as a member of `group` and commits offsets until it is stopped (line `stop` on stdin).
+
+    It prints the status line `polled` for each poll that returns records, and `committed` for each offset commit.
+    """
+
+    group: str
+    bootstrap: str
+    topic: str
+    properties: Mapping[str, str] = field(default_factory=dict)
+
+    def args(self) -> list[str]:
+        """Arguments of the main class."""
+        options = {"group": self.group, "bootstrap": self.bootstrap, "topic": self.topic}
+        return ["consume", *_flags(options), *_properties(self.properties)]
+
+
 def _flags(options: Mapping[str, object | None]) -> list[str]:
     return [text for name, value in options.items() if value is not None for text in (f"--{name}", str(value))]
 

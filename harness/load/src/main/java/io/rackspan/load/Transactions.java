@@ -28,6 +28,7 @@ final class Transactions implements Producers {
     private final ProduceSettings settings;
     private final Caller caller;
     private final Control control;
+    private final Clock clock = Clock.anchor();
     private volatile KafkaProducer<byte[], byte[]> producer;
     private boolean ready;
     private boolean closed;
@@ -209,6 +210,7 @@ final class Transactions implements Producers {
         line.put("first", first);
         line.put("last", last);
         line.put("outcome", outcome);
+        line.put("t_ns", clock.epoch(System.nanoTime()));
         caller.status(line);
     }
 }
