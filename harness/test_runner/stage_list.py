@@ -42,6 +42,7 @@ LONG_TESTS: dict[str, tuple[str, ...]] = {
     "system_tests/proposals/kip_427/worked_examples_test.py": (),  # rack_down_test, predictions_test
     "system_tests/proposals/kip_637/avoided_partitions_test.py": (),  # ReadyPartitionsClusterTest, of JUnit
     "system_tests/rack_outage/controller_lost_test.py": (),  # acks/silent_controller_test
+    "system_tests/rack_outage/dark_rack_test.py": (),  # UnreachableLeadersTest, of JUnit
     "system_tests/rack_outage/drain_test.py": (),  # DrainVerbTest, of JUnit
     "system_tests/rack_outage/drawn_predictions_test.py": (),  # predictions_test
     "system_tests/rack_outage/moved_racks_test.py": (

@@ -14,8 +14,9 @@ import java.util.Map;
 import java.util.Properties;
 
 /**
- * Consumes a topic as a member of a group and commits offsets continuously, until it is stopped. Each poll that returns records
- * and each successful commit prints a status line. Commits are asynchronous, so that a stalled commit does not stall the reads.
+ * Consumes a topic as a member of a group and commits offsets continuously, until it is stopped. Each poll that returns
+ * records and each successful commit prints a status line. Commits are asynchronous, so that a stalled commit does not
+ * stall the reads.
  */
 final class ConsumeRun {
 

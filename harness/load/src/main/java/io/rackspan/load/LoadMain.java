@@ -11,9 +11,9 @@ import net.sourceforge.argparse4j.internal.HelpScreenException;
 import java.nio.file.Path;
 
 /**
- * Entry point: {@code produce} sends on a fixed schedule, {@code read} reads a topic back for checking, {@code copy} copies
- * one in transactions, {@code consume} reads one in a group, {@code topics} keeps temporary topics, {@code serve} does these for
- * many callers at once.
+ * Entry point: {@code produce} sends on a fixed schedule, {@code read} reads a topic back for checking, {@code copy}
+ * copies one in transactions, {@code consume} reads one in a group, {@code topics} keeps temporary topics, {@code
+ * serve} does these for many callers at once.
  */
 public final class LoadMain {
 
@@ -60,7 +60,8 @@ public final class LoadMain {
             .help("Reads a topic to the end that it had at the start."));
         CopySettings.addOptions(commands.addParser("copy").defaultHelp(true)
             .help("Copies a topic in transactions until a line 'stop' on stdin."));
-        ConsumeRun.addOptions(commands.addParser("consume").help("Reads a topic in a group and commits offsets until a line 'stop' on stdin."));
+        ConsumeRun.addOptions(commands.addParser("consume")
+            .help("Reads a topic in a group and commits offsets until a line 'stop' on stdin."));
         TopicsRun.addOptions(commands.addParser("topics").help("Creates topics on request, and deletes them when stdin ends."));
         commands.addParser("serve").help("Does what each connection to a socket says, until stdin ends.")
             .addArgument("--socket").required(true).type(OptionTypes.path()).metavar("FILE")
