@@ -35,6 +35,7 @@ LONG_TESTS: dict[str, tuple[str, ...]] = {
     "system_tests/acks/electable_set_lost_test.py": (),  # ElectableUncleanElectionsTest, of JUnit
     "system_tests/acks/lagging_follower_elected_test.py": (),  # planned_move_test
     "system_tests/acks/leader_cut_off_test.py": (),  # planned_move_test
+    "system_tests/failover/early_failover_test.py": ("EarlyFailover.test_leadership_leaves_an_isolated_rack",),
     "system_tests/frameworks/exactly_once_test.py": (),  # acks/exactly_once_test
     "system_tests/frameworks/slow_follower_test.py": (),  # acks/read_your_writes_test
     "system_tests/frameworks/spark_test.py": (),  # rack_down_test, with other clients

@@ -50,6 +50,9 @@ def test_each_distribution_knows_its_own_settings() -> None:
         "produce.read.ahead.enable",
         "replica.fetch.stream.enable",
         "replica.fetch.stream.min.rtt.ms",
+        "broker.early.fencing.enable",
+        "broker.early.fencing.timeout.ms",
+        "leader.isolation.handover.enable",
     }
     assert not stock.keys() - ours.keys()
     assert ours["min.insync.racks"] == stock["min.insync.replicas"] == "cluster-wide"

@@ -67,7 +67,7 @@ final class Actions {
             case RACK_POWER_CUT -> faults.cutRackPower(broker, choice);
             case DISK_FAILURE -> faults.failDisk(broker, choice);
             case NEW_DISK -> faults.replaceDisk(broker, choice);
-            case FENCE -> fence(broker);
+            case FENCE -> fence(broker, choice);
             case MIN_REPLICAS -> settings.set(1 + choice % 3, world.settings.minRacks(), false);
             case MIN_RACKS -> settings.set(world.settings.minReplicas(), 1 + choice % 3, false);
             case LATE_MINIMUMS -> settings.set(1 + choice % 3, 1 + (choice >> 4) % 3, true);
@@ -230,7 +230,11 @@ final class Actions {
         return broker.id + " begins a controlled shutdown";
     }
 
-    private String fence(Broker broker) {
+    /** At level 3, the witnesses often come before the session's end. */
+    private String fence(Broker broker, int choice) {
+        String early = world.controller.level() >= 3 && choice % 2 == 1 ? Verdicts.accuse(world, broker, choice) : null;
+        if (early != null)
+            return early;
         int before = world.metadata.end();
         world.controller.expireSession(broker.id);
         return before == world.metadata.end() ? null : "the session of " + broker.id + " expires";

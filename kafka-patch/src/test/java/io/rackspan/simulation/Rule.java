@@ -74,6 +74,9 @@ enum Rule {
     HAND_OVER("a leader hands over to a preferred replica outside the electable set"),
     END_OFFSET_ACKNOWLEDGED("ListOffsets covers every acknowledged record"),
 
+    // of early fencing and isolated leaders
+    SUCCESSOR_COMPLETE("a leader is replaced early only by a replica that is known to be complete"),
+
     // of the level
     STOCK_REFUSED("a broker that does not know the level cannot register"),
     RAISE_REFUSED("the level cannot be raised while brokers are registered that do not know it"),

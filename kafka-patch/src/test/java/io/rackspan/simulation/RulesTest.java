@@ -18,7 +18,7 @@ final class RulesTest {
     @EnumSource(names = {"APPEND_GATE", "AFTER_APPEND_GATE", "NEWEST_RACKS", "CHANGES_WAKE", "TRUNCATION", "QUORUM_SPAN", "QUORUM_NUMBER", "ELIGIBLE_CLEAN",
         "ELIGIBLE_KEPT", "LOWER_REFUSED", "FENCED_LEAVE", "STOCK_REFUSED", "QUORUM_TERM", "QUORUM_MEMBERS", "ELECTED_MEMBERS", "UNCLEAN_MEMBERS",
         "SETS_LOWER_REFUSED", "HIGH_WATERMARK_NUMBER", "LEDGER_FIRST", "LOGS_COMPARED", "INTACT_PROVEN", "INTACT_ELECTED", "PINNED", "HAND_OVER",
-        "END_OFFSET_ACKNOWLEDGED"})
+        "END_OFFSET_ACKNOWLEDGED", "SUCCESSOR_COMPLETE"})
     void aRuleThatIsKnockedOutIsMissed(Rule rule) {
         Simulate.Finding finding = Simulate.find(rule, 0, HISTORIES - 1, Peril.SURVIVED);
         assertNotNull(finding, "nothing is violated in " + HISTORIES + " histories without the rule that " + rule.text);

@@ -131,6 +131,12 @@ public final class RackRules {
         return byTopic.isEmpty() ? clusterDefault : byTopic.getOrDefault(topic, clusterDefault);
     }
 
+    /** True if the cluster default or some topic requires more than one rack, or will when a degrade ends. */
+    public boolean requiresRacks() {
+        return clusterDefault > 1 || byTopic.values().stream().anyMatch(racks -> racks > 1)
+            || degrades.values().stream().anyMatch(degrade -> promised(degrade) > 1);
+    }
+
     /** What lowers the min.insync.racks of this topic for a time; null if nothing does. */
     public Degrade degrade(String topic) {
         return degrades.isEmpty() ? null : degrades.get(topic);

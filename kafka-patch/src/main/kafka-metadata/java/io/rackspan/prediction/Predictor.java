@@ -19,7 +19,8 @@ import java.util.stream.Stream;
 /**
  * Predicts what becomes of a partition when brokers are lost at once: the controller takes them from the ISR and elects a leader from
  * what is left of it, or else from the eligible replicas; of a partition with an electable set from what is left of that, and from nothing else. Its
- * leader then replaces members that are lost, as soon as enough others are in sync. Replicas that are not in sync now are not expected to become so.
+ * leader then replaces members that are lost, as soon as enough others are in sync. Replicas that are not in sync now are not expected to become so,
+ * unless they may only be cut off from a leader that is lost.
  * Where the controller compares logs, an unclean election picks the longest one, which the metadata does not show in advance.
  */
 public final class Predictor {
@@ -67,6 +68,20 @@ public final class Predictor {
         return predict(view, topic, partition, Loss.NONE, Verdict.YES);
     }
 
+    /**
+     * True if the loss may end an outage of writes. The in-sync replicas are too few and are all lost, a complete
+     * replica takes over, and enough replicas are running. They are then either catching up or cut off from the leader.
+     */
+    public static boolean mayResumeAfter(ClusterView view, Topic topic, Partition partition, Loss loss) {
+        return new Predictor(view, topic, partition, loss).mayResume();
+    }
+
+    private boolean mayResume() {
+        return rule.settings().minRacks() > 1 && partition.leader() != NONE && rule.refusal(partition.isr()) != null
+            && isr.isEmpty() && !candidates.isEmpty() && (hasSet() || isEligibleComplete())
+            && rule.refusal(left(partition.replicas())) == null;
+    }
+
     /** The first change of an ISR that suffices empties the list of eligible replicas. */
     private List<Integer> eligibleNow() {
         return !view.elr() || rule.suffices(partition.isr()) ? List.of() : partition.elr();
@@ -106,6 +121,9 @@ public final class Predictor {
             leader = first(uncleanOrder());
         if (leader != NONE && partition.leader() == NONE)
             return undecided();
+        if (mayResume())
+            return prediction(leader, List.of(leader), Verdict.UNKNOWN, Verdict.UNKNOWN, Verdict.UNKNOWN, Verdict.YES, null,
+                "writes resume if the running replicas " + left(partition.replicas()) + " can reach each other");
         return ledBy(leader, clean, unclean);
     }
 

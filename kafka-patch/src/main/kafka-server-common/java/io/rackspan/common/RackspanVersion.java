@@ -57,6 +57,11 @@ public enum RackspanVersion implements FeatureVersion {
         return level >= RSV_3.level;
     }
 
+    /** True from the level at which brokers report their contacts and the controller acts on them. */
+    public static boolean hasEarlyFailover(short level) {
+        return level >= RSV_3.level;
+    }
+
     /** Words for what to do where something needs a higher level. */
     public static String howToRaise() {
         return "Raise it with kafka-features.sh --bootstrap-server HOST:PORT upgrade --feature " + FEATURE_NAME + "=" + LATEST_PRODUCTION.level + ".";

@@ -38,7 +38,7 @@ import scala.Function0;
  * requires more than one rack, and the leader is far enough away. The fetcher thread sees one response at a time, each
  * for its current positions, exactly as with ordinary fetches.
  */
-public final class StreamingEndPoint extends RemoteLeaderEndPoint {
+public class StreamingEndPoint extends RemoteLeaderEndPoint {
 
     /** The pause after a leader was too near or declined. */
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(10);

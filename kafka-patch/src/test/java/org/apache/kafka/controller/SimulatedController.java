@@ -82,7 +82,7 @@ public final class SimulatedController {
     private ClusterControlManager cluster;
     private ConfigurationControlManager configs;
     private ReplicationControlManager replication;
-    private SimulatedManagers managers;
+    SimulatedManagers managers;
     private final Uuid clusterId = new Uuid(1, 1);
     private long offset = 0;
     private Uuid topic;
@@ -188,7 +188,7 @@ public final class SimulatedController {
         replication.handleBrokerShutdown(broker, clean, records);
     }
 
-    private <T> T commit(ControllerResult<T> result) {
+    <T> T commit(ControllerResult<T> result) {
         commit(rewrite.apply(result.records()));
         return result.response();
     }

@@ -5,6 +5,8 @@ import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.ClusterView.Voter;
+import io.rackspan.prediction.Loss;
+import io.rackspan.prediction.Predictor;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,6 +20,7 @@ final class Outage {
     private static final int MAX_REASON = 200;
 
     private final ClusterView view;
+    private final Collection<Topic> topics;
     private final List<String> racksDown;
     private final SortedSet<Integer> otherBrokersDown = new TreeSet<>();
     private final SortedSet<Integer> lagging = new TreeSet<>();
@@ -25,6 +28,7 @@ final class Outage {
     /** Only replicas of these topics count as lagging. */
     Outage(ClusterView view, Collection<Topic> topics) {
         this.view = view;
+        this.topics = topics;
         racksDown = view.racks().stream()
             .filter(rack -> view.brokersIn(List.of(rack)).stream().noneMatch(view::isAlive)).toList();
         view.brokers().keySet().stream().filter(broker -> !view.isAlive(broker)).forEach(otherBrokersDown::add);
@@ -62,6 +66,15 @@ final class Outage {
                 + (view.voters().size() - controllers.size()) + " of " + view.voters().size() + " are running).");
         }
         return sentences;
+    }
+
+    /** The racks with leaders that reject writes, although complete replicas in enough other racks are running. */
+    List<String> possiblyIsolated() {
+        return view.racks().stream().filter(rack -> {
+            Loss loss = Loss.ofRacks(view, List.of(rack), false);
+            return topics.stream().anyMatch(topic -> topic.partitions().stream()
+                .anyMatch(partition -> Predictor.mayResumeAfter(view, topic, partition, loss)));
+        }).toList();
     }
 
     /** A short text that is valid as the reason of a degrade. */

@@ -130,6 +130,11 @@ final class StatusReport {
             report.next("Before any unclean election, see which brokers the controller is waiting for:",
                 output.command("recover"));
         }
+        for (String rack : outage.possiblyIsolated()) {
+            report.next("The leaders in " + Outage.racks(List.of(rack)) + " may be cut off from complete replicas in "
+                + "other racks. If that lasts, stop that rack's brokers after this check:",
+                output.command("ok-to-stop", "--rack", rack));
+        }
         DegradeNeed need = DegradeNeed.of(view, topics);
         if (Impact.count(impacts, Impact::lacksReplicas) > 0) {
             if (view.level() == 0) {

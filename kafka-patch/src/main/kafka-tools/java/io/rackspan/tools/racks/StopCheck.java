@@ -58,6 +58,9 @@ final class StopCheck {
                 partition.recovery().awaited().stream().filter(replica -> !loss.has(replica)).toList()));
             return;
         }
+        // Writes are rejected already, and stopping a leader that is cut off from the other racks is the cure
+        if (Predictor.mayResumeAfter(view, topic, partition, loss))
+            return;
         Prediction now = Predictor.now(view, topic, partition);
         Prediction then = Predictor.predict(view, topic, partition, loss, Verdict.YES);
         Verdict answer = answer(now, then, !Collections.disjoint(partition.isr(), loss.brokers()));

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.failover;
+
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+
+import io.rackspan.common.FailoverSettings;
+import io.rackspan.protocol.TaggedField;
+
+import java.util.List;
+
+/**
+ * What a broker knows about the brokers in other racks with which it exchanges fetches. It travels in a tagged field of
+ * the heartbeat: the settings and then the list of contacts, each in the order of its components.
+ */
+public record ContactReport(FailoverSettings settings, List<Contact> contacts) {
+
+    /** The time between the heartbeats of a broker that reports. */
+    public static final long PERIOD_MS = 250;
+
+    /** Stands for a heartbeat without the field. */
+    public static final ContactReport NONE = new ContactReport(FailoverSettings.OFF, List.of());
+
+    private static final TaggedField FIELD = new TaggedField(10_009);
+
+    /**
+     * @param silentMs     the time since a fetch request or response last arrived from that broker
+     * @param unansweredMs how long the reporter's own fetches to it have had no response; 0 if there are none
+     */
+    public record Contact(int broker, long brokerEpoch, int silentMs, int unansweredMs) { }
+
+    public static ContactReport in(BrokerHeartbeatRequestData heartbeat) {
+        return FIELD.read(heartbeat, NONE, in -> new ContactReport(
+            new FailoverSettings(in.readBoolean(), in.readBoolean(), in.readInt()),
+            TaggedField.readList(in, each ->
+                new Contact(each.readInt(), each.readLong(), each.readInt(), each.readInt()))));
+    }
+
+    public void into(BrokerHeartbeatRequestData heartbeat) {
+        FIELD.write(heartbeat, this, (report, out) -> {
+            out.writeBoolean(settings.fencesEarly());
+            out.writeBoolean(settings.handsOver());
+            out.writeInt(settings.timeoutMs());
+            TaggedField.writeList(out, contacts, (contact, to) -> {
+                to.writeInt(contact.broker);
+                to.writeLong(contact.brokerEpoch);
+                to.writeInt(contact.silentMs);
+                to.writeInt(contact.unansweredMs);
+            });
+        });
+    }
+
+    /** True if the report could lead to a decision. */
+    public boolean hasSilence() {
+        return contacts.stream().anyMatch(contact -> contact.silentMs >= settings.timeoutMs());
+    }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.failover;
+
+import io.rackspan.common.FailoverSettings;
+import io.rackspan.failover.ContactReport.Contact;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Who hears whom at one moment, among the brokers that are not fenced.
+ *
+ * <p>A witness's silence counts only for the time in which the controller received its heartbeats without a gap. A
+ * witness that was paused therefore accuses nobody, and neither does anyone after a pause or a failover of the
+ * controller.
+ *
+ * @param settings those of the controller and the brokers together
+ */
+public record Reachability(FailoverSettings settings, Map<Integer, Broker> brokers) {
+
+    /** The controller hears a broker whose last heartbeat is not older than this. */
+    private static final long HEARD_MS = 2 * ContactReport.PERIOD_MS;
+
+    /**
+     * @param silentMs the time since its last heartbeat
+     * @param steadyMs how long its heartbeats had arrived without a gap until then
+     * @param contacts the report in that heartbeat, by broker
+     */
+    public record Broker(long epoch, String rack, long silentMs, long steadyMs, Map<Integer, Contact> contacts) { }
+
+    public String rack(int broker) {
+        return brokers.get(broker).rack;
+    }
+
+    /** True if the broker is not fenced and the controller hears it. */
+    public boolean isHeard(int broker) {
+        Broker known = brokers.get(broker);
+        return known != null && known.silentMs <= HEARD_MS;
+    }
+
+    public List<Integer> heard() {
+        return brokers.keySet().stream().filter(this::isHeard).toList();
+    }
+
+    /** The brokers that the controller does not hear, although they are not fenced. */
+    public List<Integer> suspects() {
+        return brokers.keySet().stream().filter(broker -> !isHeard(broker)).toList();
+    }
+
+    /** True if the timeout has passed for the controller and for every witness, and there is at least one witness. */
+    public boolean isConfirmedSilent(int suspect) {
+        List<Integer> witnesses = heard().stream().filter(broker -> contact(broker, suspect) != null).toList();
+        return brokers.get(suspect).silentMs >= settings.timeoutMs() && !witnesses.isEmpty()
+            && witnesses.stream().allMatch(witness -> silentMs(witness, suspect) >= settings.timeoutMs());
+    }
+
+    /**
+     * True if a follower's fetches do not get through to a leader that was running all the while. A leader that is
+     * merely slow to respond is still heard through its own fetches.
+     */
+    public boolean isCutOff(int follower, int leader) {
+        long limitMs = 2L * settings.timeoutMs();
+        Contact contact = contact(follower, leader);
+        return contact != null && contact.unansweredMs() >= limitMs && silentMs(follower, leader) >= limitMs
+            && isHeard(leader) && brokers.get(leader).steadyMs >= limitMs;
+    }
+
+    /** True if the witness reports recent fetch traffic from the other broker. */
+    public boolean hears(int witness, int other) {
+        Contact contact = contact(witness, other);
+        return contact != null && contact.silentMs() < settings.timeoutMs();
+    }
+
+    private Contact contact(int witness, int other) {
+        return isHeard(witness) && brokers.containsKey(other) ? brokers.get(witness).contacts.get(other) : null;
+    }
+
+    /** A report about another incarnation of the broker confirms nothing. */
+    private long silentMs(int witness, int other) {
+        Contact contact = contact(witness, other);
+        return contact.brokerEpoch() == brokers.get(other).epoch
+            ? Math.min(contact.silentMs(), brokers.get(witness).steadyMs) : 0;
+    }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.failover;
+
+import org.apache.kafka.metadata.BrokerRegistration;
+
+import io.rackspan.common.FailoverSettings;
+import io.rackspan.protocol.Racks;
+
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The latest heartbeat of each broker, as one active controller received it. */
+public final class Witnesses {
+
+    /** A longer gap between two heartbeats means that the broker, the controller or the link was not working. */
+    private static final long MAX_GAP_MS = 3 * ContactReport.PERIOD_MS;
+
+    /** @param steadySinceMs the time since which heartbeats have arrived without a gap */
+    private record Heartbeat(long brokerEpoch, long atMs, long steadySinceMs, ContactReport report) { }
+
+    private final Map<Integer, Heartbeat> latest = new HashMap<>();
+
+    public void received(int broker, long brokerEpoch, ContactReport report, long nowMs) {
+        Heartbeat before = latest.get(broker);
+        boolean isSteady = before != null && before.brokerEpoch == brokerEpoch && nowMs - before.atMs <= MAX_GAP_MS;
+        latest.put(broker, new Heartbeat(brokerEpoch, nowMs, isSteady ? before.steadySinceMs : nowMs, report));
+    }
+
+    /** What the heartbeats say about those of these brokers that are not fenced. */
+    public Reachability observe(Collection<BrokerRegistration> brokers, FailoverSettings own, long nowMs) {
+        FailoverSettings settings = own;
+        Map<Integer, Reachability.Broker> observed = new TreeMap<>();
+        for (BrokerRegistration broker : brokers) {
+            if (broker.fenced()) {
+                continue;
+            }
+            String rack = broker.rack().orElse(Racks.UNNAMED);
+            Heartbeat last = latest.get(broker.id());
+            if (last == null || last.brokerEpoch != broker.epoch()) {
+                observed.put(broker.id(), new Reachability.Broker(broker.epoch(), rack, Long.MAX_VALUE, 0, Map.of()));
+                continue;
+            }
+            settings = settings.and(last.report.settings());
+            Map<Integer, ContactReport.Contact> contacts = new HashMap<>();
+            last.report.contacts().forEach(contact -> contacts.put(contact.broker(), contact));
+            observed.put(broker.id(), new Reachability.Broker(broker.epoch(), rack, nowMs - last.atMs,
+                last.atMs - last.steadySinceMs, contacts));
+        }
+        return new Reachability(settings, observed);
+    }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package org.apache.kafka.controller;
+
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+
+import io.rackspan.common.FailoverSettings;
+import io.rackspan.common.RackspanVersion;
+import io.rackspan.failover.ContactReport;
+import io.rackspan.failover.FailoverMetrics;
+import io.rackspan.failover.Reachability;
+import io.rackspan.failover.Witnesses;
+
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Acts on the contact reports in heartbeats: it fences {@link SilentBrokers} and replaces {@link IsolatedLeaders}. Only
+ * a report of silence causes any work. Used by the controller's event thread.
+ */
+final class EarlyFailover {
+
+    /** The controller's state. */
+    record Managers(FeatureControlManager features, ClusterControlManager brokers, ReplicationControlManager partitions,
+                    ConfigurationControlManager configs) { }
+
+    /** Queues an operation for the controller's event thread, which applies its records. */
+    interface Submit extends Consumer<Supplier<ControllerResult<Void>>> { }
+
+    /** What has been learned since this controller became active. Kafka creates the heartbeat manager then. */
+    private record Term(BrokerHeartbeatManager heartbeats, Witnesses witnesses, SilentBrokers silent,
+                        IsolatedLeaders isolated) { }
+
+    private final Managers managers;
+    private final FailoverSettings settings;
+    private final FailoverMetrics metrics;
+    private final Time time;
+    private final Submit submit;
+    private Term term;
+
+    EarlyFailover(Managers managers, FailoverSettings settings, FailoverMetrics metrics, Time time, Submit submit) {
+        this.managers = managers;
+        this.settings = settings;
+        this.metrics = metrics;
+        this.time = time;
+        this.submit = submit;
+    }
+
+    /** Takes note of a heartbeat that the controller has accepted. */
+    void received(BrokerHeartbeatRequestData heartbeat) {
+        ContactReport report = ContactReport.in(heartbeat);
+        term().witnesses.received(heartbeat.brokerId(), heartbeat.brokerEpoch(), report, time.hiResClockMs());
+        if (report.hasSilence()) {
+            submit.accept(this::step);
+        }
+    }
+
+    private ControllerResult<Void> step() {
+        if (!RackspanVersion.hasEarlyFailover(managers.features.rackspanLevel())) {
+            return ControllerResult.of(List.of(), null);
+        }
+        Term now = term();
+        long nowMs = time.hiResClockMs();
+        Reachability view = now.witnesses.observe(managers.brokers.brokerRegistrations().values(), settings, nowMs);
+        List<ApiMessageAndVersion> records = now.silent.step(view, nowMs);
+        if (records.isEmpty()) {
+            return ControllerResult.of(now.isolated.step(view, nowMs), null);
+        }
+        submit.accept(this::step);
+        return ControllerResult.of(records, null);
+    }
+
+    private Term term() {
+        BrokerHeartbeatManager heartbeats = managers.brokers.heartbeatManager();
+        if (term == null || term.heartbeats != heartbeats) {
+            term = new Term(heartbeats, new Witnesses(),
+                new SilentBrokers(managers.brokers, managers.partitions, managers.configs, metrics::fenced),
+                new IsolatedLeaders(managers.partitions, metrics::handedOver));
+        }
+        return term;
+    }
+}

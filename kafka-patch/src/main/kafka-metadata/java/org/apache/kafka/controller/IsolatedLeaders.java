@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package org.apache.kafka.controller;
+
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.common.TopicIdPartition;
+
+import io.rackspan.failover.Isolation;
+import io.rackspan.failover.Reachability;
+import io.rackspan.metadata.EligibleSpan;
+import io.rackspan.metadata.RecoveryRules;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntConsumer;
+import java.util.function.Predicate;
+
+/**
+ * Replaces the leaders that {@link Isolation} finds. The replicas that the successor cannot reach leave the ISR in the
+ * same change, so neither an acknowledgement nor a preferred election involves them until they have caught up.
+ */
+final class IsolatedLeaders {
+
+    private static final Logger LOG = LoggerFactory.getLogger(IsolatedLeaders.class);
+
+    private final Isolation isolation = new Isolation();
+    private final ReplicationControlManager partitions;
+    private final LeaderMoves moves;
+    private final IntConsumer onMoved;
+
+    IsolatedLeaders(ReplicationControlManager partitions, IntConsumer onMoved) {
+        this.partitions = partitions;
+        this.moves = new LeaderMoves(partitions);
+        this.onMoved = onMoved;
+    }
+
+    /** The changes of all partitions whose leader is isolated and has a successor. */
+    List<ApiMessageAndVersion> step(Reachability view, long nowMs) {
+        List<ApiMessageAndVersion> records = new ArrayList<>();
+        for (int leader : isolation.leadersToReview(view, nowMs)) {
+            List<ApiMessageAndVersion> moved =
+                moves.ledBy(leader).stream().flatMap(id -> handOver(id, view).stream()).toList();
+            if (!moved.isEmpty()) {
+                LOG.warn("Broker {} in rack {} is running, but too few replicas can reach it. Moving the leadership of "
+                    + "{} partition(s) to other racks.", leader, view.rack(leader), moved.size());
+                onMoved.accept(moved.size());
+                records.addAll(moved);
+            }
+        }
+        return records;
+    }
+
+    private Optional<ApiMessageAndVersion> handOver(TopicIdPartition id, Reachability view) {
+        String topic = partitions.getTopic(id.topicId()).name();
+        RecoveryRules rules = partitions.recovery(topic).rules();
+        if (rules.declaredRacks() <= 1) {
+            return Optional.empty();
+        }
+        PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
+        List<Integer> replicas = Replicas.toList(partition.replicas);
+        List<Integer> alive = replicas.stream().filter(replica -> rules.isAlive(partition, replica)).toList();
+        for (Isolation.Successor next : isolation.successors(view, partition.leader, alive, minimums(topic, partition))) {
+            List<Integer> leaving = replicas.stream().filter(replica -> !next.reached().contains(replica)).toList();
+            Optional<ApiMessageAndVersion> change = moves.move(id, leaving, replica -> replica == next.broker());
+            if (change.isPresent()) {
+                return change;
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** The test of an ISR against the minimums that are in force, so a degrade counts. */
+    private Predicate<List<Integer>> minimums(String topic, PartitionRegistration partition) {
+        EligibleSpan span = partitions.eligibleSpan(topic);
+        List<Integer> replicas = Replicas.toList(partition.replicas);
+        List<Integer> original = EligibleSpan.original(replicas, Replicas.toList(partition.addingReplicas));
+        int minReplicas = span.minIsr(partitions.getTopicEffectiveMinIsr(topic), replicas);
+        return isr -> isr.size() >= minReplicas && span.isMet(isr, original);
+    }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package org.apache.kafka.controller;
+
+import org.apache.kafka.common.metadata.PartitionChangeRecord;
+import org.apache.kafka.metadata.LeaderRecoveryState;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.common.TopicIdPartition;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntPredicate;
+
+/** Takes leadership from a broker that is not fenced and may still be running, by an ordinary clean election. */
+final class LeaderMoves {
+
+    private final ReplicationControlManager partitions;
+
+    LeaderMoves(ReplicationControlManager partitions) {
+        this.partitions = partitions;
+    }
+
+    List<TopicIdPartition> ledBy(int broker) {
+        List<TopicIdPartition> led = new ArrayList<>();
+        partitions.brokersToIsrs().iterator(broker, true).forEachRemaining(led::add);
+        return led;
+    }
+
+    /**
+     * The change that elects a candidate, or nothing if no candidate is known to have every acknowledged record.
+     *
+     * @param leaving the replicas that leave the ISR as if they were fenced; the leader must be one of them
+     */
+    Optional<ApiMessageAndVersion> move(TopicIdPartition id, Collection<Integer> leaving, IntPredicate isCandidate) {
+        PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
+        return partitions.changeOf(id, replica -> !leaving.contains(replica) && isCandidate.test(replica))
+            .setTargetIsr(Replicas.toList(partition.isr).stream().filter(member -> !leaving.contains(member)).toList())
+            .build().filter(change -> isCleanElection((PartitionChangeRecord) change.message()));
+    }
+
+    private static boolean isCleanElection(PartitionChangeRecord change) {
+        return change.leader() >= 0 && change.leaderRecoveryState() != LeaderRecoveryState.RECOVERING.value();
+    }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.contact;
+
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.utils.ThreadUtils;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.image.MetadataDelta;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.loader.LoaderManifest;
+import org.apache.kafka.image.publisher.MetadataPublisher;
+import org.apache.kafka.metadata.BrokerState;
+
+import io.rackspan.common.FailoverConfigs;
+import io.rackspan.common.FailoverSettings;
+import io.rackspan.common.RackspanVersion;
+import io.rackspan.failover.ContactReport;
+import io.rackspan.metadata.RackRules;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/**
+ * Sends frequent heartbeats with a {@link ContactReport} while the cluster is at level 3 and some topic requires racks.
+ * Their time-out stays at broker.heartbeat.interval.ms.
+ */
+public final class ContactReporter implements MetadataPublisher {
+
+    /** The wait of an idle fetch that the controller's timeout allows for. A longer wait does not count as silence. */
+    private static final int USUAL_FETCH_WAIT_MS = FailoverConfigs.MIN_TIMEOUT_MS / 2;
+
+    private final FailoverSettings settings;
+    private final int extraFetchWaitMs;
+    private final PeerContacts contacts;
+    private final FetchPartners partners;
+    private final Supplier<BrokerState> state;
+    private final Runnable heartbeatNow;
+    private final Time time;
+
+    /** The broker's shared scheduler is not used, because slow disks can occupy all of its threads. */
+    private final ScheduledExecutorService timer =
+        Executors.newSingleThreadScheduledExecutor(ThreadUtils.createThreadFactory("contact-reporter", true));
+    private RackRules rules = RackRules.NONE;
+    private volatile ScheduledFuture<?> heartbeats;
+
+    /**
+     * @param fetchWaitMs  this broker's replica.fetch.wait.max.ms
+     * @param heartbeatNow sends a heartbeat, or another one as soon as the one in flight is answered
+     */
+    public ContactReporter(int brokerId, FailoverSettings settings, int fetchWaitMs, PeerContacts contacts,
+                           Supplier<BrokerState> state, Runnable heartbeatNow, Time time) {
+        this.settings = settings;
+        this.extraFetchWaitMs = Math.max(0, fetchWaitMs - USUAL_FETCH_WAIT_MS);
+        this.contacts = contacts;
+        this.partners = new FetchPartners(brokerId);
+        this.state = state;
+        this.heartbeatNow = heartbeatNow;
+        this.time = time;
+    }
+
+    @Override
+    public String name() {
+        return "ContactReporter";
+    }
+
+    @Override
+    public void onMetadataUpdate(MetadataDelta delta, MetadataImage image, LoaderManifest manifest) {
+        if (settings.isOff()) {
+            return;
+        }
+        partners.update(delta, image, time.hiResClockMs());
+        RackRules before = rules;
+        rules = before.updated(image.features(), image.configs());
+        if (rules != before) {
+            setReporting(RackspanVersion.hasEarlyFailover(rules.level()) && rules.requiresRacks());
+        }
+    }
+
+    private void setReporting(boolean isWanted) {
+        if (isWanted && heartbeats == null) {
+            heartbeats = timer.scheduleWithFixedDelay(this::beat, 0, ContactReport.PERIOD_MS, TimeUnit.MILLISECONDS);
+        } else if (!isWanted && heartbeats != null) {
+            heartbeats.cancel(false);
+            heartbeats = null;
+        }
+    }
+
+    private void beat() {
+        BrokerState now = state.get();
+        if (now == BrokerState.RUNNING || now == BrokerState.PENDING_CONTROLLED_SHUTDOWN) {
+            heartbeatNow.run();
+        }
+    }
+
+    /** Adds the report if the request is a heartbeat. */
+    public void addTo(ApiMessage request) {
+        if (heartbeats != null && request instanceof BrokerHeartbeatRequestData data) {
+            List<ContactReport.Contact> found = new ArrayList<>();
+            partners.current().forEach((broker, partner) -> {
+                PeerContacts.Peer peer = contacts.peer(broker);
+                found.add(new ContactReport.Contact(broker, partner.brokerEpoch(),
+                    reported(peer.silentMs(partner.sinceMs())), reported(peer.unansweredMs())));
+            });
+            new ContactReport(settings, found).into(data);
+        }
+    }
+
+    private int reported(long elapsedMs) {
+        return (int) Math.max(0, Math.min(Integer.MAX_VALUE, elapsedMs - extraFetchWaitMs));
+    }
+
+    @Override
+    public void close() {
+        timer.shutdownNow();
+    }
+}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.contact;
+
+import org.apache.kafka.common.utils.Time;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** When this broker last received fetch traffic from each other broker. Thread-safe, and without locks. */
+public final class PeerContacts {
+
+    private static final long NEVER = Long.MIN_VALUE;
+
+    /** One other broker. */
+    public final class Peer {
+
+        private volatile long heardMs = NEVER;
+        private volatile long askedMs = NEVER;
+
+        /** A fetcher is about to wait for a response. Failed attempts add up until one is answered. */
+        public void asked() {
+            if (askedMs == NEVER) {
+                askedMs = time.hiResClockMs();
+            }
+        }
+
+        public void answered() {
+            askedMs = NEVER;
+            heardMs = time.hiResClockMs();
+        }
+
+        /** A fetcher has ended and no longer expects a response. */
+        public void abandoned() {
+            askedMs = NEVER;
+        }
+
+        /** @param expectedSinceMs the time since which the two brokers have had a reason to exchange fetches */
+        long silentMs(long expectedSinceMs) {
+            return time.hiResClockMs() - Math.max(heardMs, expectedSinceMs);
+        }
+
+        long unansweredMs() {
+            long since = askedMs;
+            return since == NEVER ? 0 : time.hiResClockMs() - since;
+        }
+    }
+
+    private final Time time;
+    private final Map<Integer, Peer> peers = new ConcurrentHashMap<>();
+
+    public PeerContacts(Time time) {
+        this.time = time;
+    }
+
+    /** Call it only for brokers in the metadata, because peers are never removed. */
+    public Peer peer(int broker) {
+        return peers.computeIfAbsent(broker, id -> new Peer());
+    }
+
+    /** A fetch request has arrived. It need not be authorized, because a false one can only prevent early action. */
+    public void fetchedBy(int follower) {
+        Peer peer = peers.get(follower);
+        if (peer != null) {
+            peer.heardMs = time.hiResClockMs();
+        }
+    }
+}

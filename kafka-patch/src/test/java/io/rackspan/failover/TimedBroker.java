@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.failover;
+
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.image.MetadataDelta;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.MetadataProvenance;
+import org.apache.kafka.metadata.BrokerState;
+import org.apache.kafka.metadata.Replicas;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+
+import io.rackspan.common.FailoverSettings;
+import io.rackspan.contact.ContactReporter;
+import io.rackspan.contact.PeerContacts;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** One incarnation of a broker in a {@link TimedCluster}: its real contact reports, and its idle fetchers. */
+final class TimedBroker implements AutoCloseable {
+
+    private static final int FETCH_WAIT_MS = 500;
+
+    final int id;
+    final long epoch;
+    final PeerContacts contacts;
+    /** False while the process is paused or dead. */
+    boolean runs = true;
+    /** False while the broker answers no fetch, although it sends heartbeats and fetches. */
+    boolean answers = true;
+    long lastHeartbeatMs;
+
+    private final ContactReporter reporter;
+    private final Time time;
+    /** When the waiting fetch reached each leader; null until it has. */
+    private final Map<Integer, Long> arrivedMs = new HashMap<>();
+    private MetadataImage image = MetadataImage.EMPTY;
+    private int position;
+
+    TimedBroker(int id, long epoch, FailoverSettings settings, Time time) {
+        this.id = id;
+        this.epoch = epoch;
+        this.time = time;
+        this.contacts = new PeerContacts(time);
+        // The cluster sends the heartbeats by its own clock, so the reporter's timer has nothing to do.
+        this.reporter =
+            new ContactReporter(id, settings, FETCH_WAIT_MS, contacts, () -> BrokerState.RUNNING, () -> { }, time);
+    }
+
+    static Uuid directory(int id) {
+        return new Uuid(7, id);
+    }
+
+    void read(List<ApiMessageAndVersion> log) {
+        if (position < log.size()) {
+            MetadataDelta delta = new MetadataDelta.Builder().setImage(image).build();
+            log.subList(position, log.size()).forEach(record -> delta.replay(record.message()));
+            position = log.size();
+            image = delta.apply(new MetadataProvenance(position, 1, 0, true));
+            reporter.onMetadataUpdate(delta, image, null);
+        }
+    }
+
+    BrokerHeartbeatRequestData heartbeat() {
+        BrokerHeartbeatRequestData heartbeat = new BrokerHeartbeatRequestData().setBrokerId(id).setBrokerEpoch(epoch)
+            .setCurrentMetadataOffset(Long.MAX_VALUE).setWantFence(false);
+        reporter.addTo(heartbeat);
+        return heartbeat;
+    }
+
+    void fetch(TimedCluster cluster) {
+        Set<Integer> leaders = image.topics().topicsById().values().stream()
+            .flatMap(topic -> topic.partitions().values().stream())
+            .filter(partition -> partition.hasLeader() && partition.leader != id)
+            .filter(partition -> Replicas.contains(partition.replicas, id))
+            .map(partition -> partition.leader).collect(Collectors.toSet());
+        arrivedMs.keySet().stream().filter(leader -> !leaders.contains(leader))
+            .forEach(leader -> contacts.peer(leader).abandoned());
+        arrivedMs.keySet().retainAll(leaders);
+        leaders.forEach(leader -> fetch(cluster, cluster.broker(leader)));
+    }
+
+    private void fetch(TimedCluster cluster, TimedBroker leader) {
+        contacts.peer(leader.id).asked();
+        Long arrived = arrivedMs.get(leader.id);
+        if (arrived == null) {
+            boolean arrives = leader.runs && cluster.delivers(id, leader.id);
+            arrivedMs.put(leader.id, arrives ? time.milliseconds() : null);
+            if (arrives) {
+                leader.contacts.fetchedBy(id);
+            }
+        } else if (time.milliseconds() - arrived >= FETCH_WAIT_MS - TimedCluster.TICK_MS && leader.runs
+                && leader.answers && cluster.delivers(leader.id, id)) {
+            contacts.peer(leader.id).answered();
+            arrivedMs.put(leader.id, null);
+        }
+    }
+
+    @Override
+    public void close() {
+        reporter.close();
+    }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package org.apache.kafka.controller;
+
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.utils.Time;
+
+import io.rackspan.common.FailoverSettings;
+import io.rackspan.failover.FailoverMetrics;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.Supplier;
+
+/** The {@link EarlyFailover} of a {@link SimulatedController}, which lasts until the next controller takes over. */
+public final class SimulatedFailover {
+
+    private final SimulatedController controller;
+    private final Queue<Supplier<ControllerResult<Void>>> events = new ArrayDeque<>();
+    private final EarlyFailover failover;
+
+    public SimulatedFailover(SimulatedController controller, FailoverSettings settings, Time time) {
+        SimulatedManagers managers = controller.managers;
+        this.controller = controller;
+        this.failover = new EarlyFailover(new EarlyFailover.Managers(managers.features(), managers.cluster(),
+            managers.replication(), managers.configs()), settings, new FailoverMetrics(), time, events::add);
+    }
+
+    /** Hands over the report in a heartbeat, and commits what follows from it. */
+    public void received(BrokerHeartbeatRequestData heartbeat) {
+        failover.received(heartbeat);
+        while (!events.isEmpty()) {
+            controller.commit(events.remove().get());
+        }
+    }
+}

@@ -1,0 +1,1 @@
+"""Early fencing and the handover from an isolated rack."""
