@@ -48,6 +48,8 @@ def test_each_distribution_knows_its_own_settings() -> None:
         "acks.all.scope",
         "min.insync.replicas.inconsistent.action",
         "produce.read.ahead.enable",
+        "replica.early.removal.enable",
+        "replica.early.removal.lag.ms",
         "replica.fetch.stream.enable",
         "replica.fetch.stream.min.rtt.ms",
         "broker.early.fencing.enable",

@@ -62,6 +62,11 @@ public enum RackspanVersion implements FeatureVersion {
         return level >= RSV_3.level;
     }
 
+    /** True from the level at which leaders remove stalled followers from the ISR early. */
+    public static boolean hasEarlyRemoval(short level) {
+        return level >= RSV_3.level;
+    }
+
     /** Words for what to do where something needs a higher level. */
     public static String howToRaise() {
         return "Raise it with kafka-features.sh --bootstrap-server HOST:PORT upgrade --feature " + FEATURE_NAME + "=" + LATEST_PRODUCTION.level + ".";

@@ -134,6 +134,11 @@ public final class ElectableGate {
         return handOver.isProposed();
     }
 
+    /** The replica that this leader is trying to hand over to, or {@link HandOver#NOBODY}. */
+    int successor() {
+        return handOver.successor();
+    }
+
     /** True if the preferred replica has not caught up in time. Call {@link #endHandOver} then, and check the waiting requests. */
     public boolean isHandOverOverdue(long nowMs) {
         return handOver.isOverdue(nowMs);

@@ -31,6 +31,7 @@ public final class QuorumGates {
     private final AckQuorum quorum;
     private final ElectableGate electable;
     private final ElrGate elr;
+    private final EarlyRemovalGate earlyRemoval;
 
     /** @param readLock the partition's read lock */
     public QuorumGates(RackGates racks, Leadership partition, Lock readLock, AckQuorum quorum) {
@@ -39,12 +40,19 @@ public final class QuorumGates {
 
     /** @param changed runs when another electable set that this broker has proposed is in force */
     public QuorumGates(RackGates racks, Leadership partition, Lock readLock, AckQuorum quorum, Time time, Runnable changed) {
+        this(racks, partition, readLock, quorum, time, changed, null, null);
+    }
+
+    /** @param watch null if early removal is turned off; {@code host} is not used then */
+    public QuorumGates(RackGates racks, Leadership partition, Lock readLock, AckQuorum quorum, Time time, Runnable changed, StallWatch watch,
+                       EarlyRemovalGate.Host host) {
         this.racks = racks;
         this.partition = partition;
         this.readLock = readLock;
         this.quorum = quorum;
         this.electable = new ElectableGate(racks, partition, quorum, time::milliseconds, changed);
         this.elr = new ElrGate(racks, partition);
+        this.earlyRemoval = new EarlyRemovalGate(racks, this, watch, time, host);
     }
 
     /** Adds the gauges of the partition; returns this. */
@@ -74,6 +82,10 @@ public final class QuorumGates {
     /** The eligible leader replicas of this partition. */
     public ElrGate elr() {
         return elr;
+    }
+
+    public EarlyRemovalGate earlyRemoval() {
+        return earlyRemoval;
     }
 
     /** The log, if this broker leads the partition; else null. */
@@ -128,7 +140,7 @@ public final class QuorumGates {
             int minReplicas = partition.minReplicas(log);
             Errors error = state.isr().size() < minReplicas ? Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND : racks.checkAfterAppend(AppendOrigin.CLIENT);
             boolean reached = error == Errors.NONE && (log.highWatermark() >= requiredOffset || isReached(waiter, requiredOffset, state, minReplicas));
-            return new Tuple2<>(reached, error);
+            return earlyRemoval.deferRejection(new Tuple2<>(reached, error));
         } finally {
             readLock.unlock();
         }

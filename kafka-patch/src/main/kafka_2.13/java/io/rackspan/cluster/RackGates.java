@@ -101,6 +101,11 @@ public final class RackGates {
         return metadata.brokerRacks();
     }
 
+    /** The epoch of a broker that may be in an ISR; {@link WatchedFollower#INACTIVE} if it is fenced or shutting down. */
+    long activeEpoch(int broker) {
+        return metadata.isBrokerShuttingDown(broker) ? WatchedFollower.INACTIVE : metadata.getAliveBrokerEpoch(broker).orElse(WatchedFollower.INACTIVE);
+    }
+
     /** The racks that acks=min.insync.replicas waits for, and no more than the replicas are in without those that a reassignment is adding. */
     int effectiveQuorumRacks(PartitionState state) {
         int asked = ledger.quorumRacks(state);

@@ -17,6 +17,8 @@
  *     {@link io.rackspan.cluster.AckQuorum} counts their log ends and remembers the acknowledged offset.</li>
  * <li>A gate that needs the controller attaches a tagged field to the next AlterPartition request, or has the unchanged
  *     ISR proposed. A partition has at most one request in flight.</li>
+ * <li>{@link io.rackspan.cluster.EarlyRemovalGate} shortens the wait for the high watermark. Driven by the timer of
+ *     {@link io.rackspan.cluster.StallWatch}, it has a stalled follower removed from the ISR.</li>
  * </ol>
  *
  * <h2>Locks</h2>
@@ -30,6 +32,7 @@
  * </ul>
  * <p>Caches are immutable records that name their inputs and are compared by identity. Any thread may replace one, and
  * a lost update costs only a recomputation. The monitor of {@code AckQuorum} is taken last, and no other lock is taken
- * under it. Requests are sent, and waiting requests are completed, only after the partition's lock is released.
+ * under it. That of {@code EarlyRemovalGate} is taken after the partition's lock and before that of {@code StallWatch}.
+ * Requests are sent, and waiting requests are completed, only after the partition's lock is released.
  */
 package io.rackspan.cluster;

@@ -1,0 +1,375 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.cluster;
+
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
+
+import io.rackspan.cluster.WatchedFollower.Phase;
+import io.rackspan.common.RackspanVersion;
+import io.rackspan.metadata.RackRules;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
+
+import scala.Tuple2;
+
+/**
+ * Early ISR removal on one partition. The leader proposes the ISR without a stalled follower if the remaining replicas
+ * have the append that it lacks and meet both minimums. Any ISR shrink is safe, so these rules concern availability:
+ *
+ * <ul>
+ * <li>The high watermark does not wait for a removed follower until it may rejoin.</li>
+ * <li>It may rejoin after its {@link RejoinBackoff}, or as soon as the ISR needs it.</li>
+ * <li>If the ISR becomes insufficient, but would suffice with the removed followers, writes wait instead of failing.
+ *     They are acknowledged only by a sufficient ISR, as always.</li>
+ * </ul>
+ *
+ * <p>The monitor is taken after the partition's lock. Appends and fetches take it only while a follower is removed.
+ */
+public final class EarlyRemovalGate {
+
+    /**
+     * The partition.
+     *
+     * @param isCaughtUp true for followers that replica.lag.time.max.ms would keep in the ISR
+     * @param isAdding   true for replicas that a reassignment is adding
+     * @param act        expands the ISR by {@link #returning}, shrinks it by {@link #stalled}, advances the high
+     *                   watermark and checks waiting requests. It is called without any lock.
+     */
+    public record Host(IntPredicate isCaughtUp, IntPredicate isAdding, BooleanSupplier isReassigning, Runnable act) { }
+
+    private static final WatchedFollower[] NOBODY = {};
+    private static final Tuple2<Object, Errors> KEEP_WAITING = new Tuple2<>(false, Errors.NONE);
+
+    private final RackGates racks;
+    private final Leadership partition;
+    private final QuorumGates gates;
+    private final StallWatch watch;
+    private final Time time;
+    private final Host host;
+    private final Runnable check = this::check;
+    private final AtomicBoolean isWatched = new AtomicBoolean();
+
+    /** Empty unless this broker leads and early removal applies. Replaced, never changed. */
+    private volatile WatchedFollower[] followers = NOBODY;
+
+    /** The leader epoch that the followers are timed in; null if this broker does not lead. */
+    private Integer leaderEpoch;
+    private boolean hasDeferredWrites = false;
+
+    /** @param watch null if early removal is turned off */
+    EarlyRemovalGate(RackGates racks, QuorumGates gates, StallWatch watch, Time time, Host host) {
+        this.racks = racks;
+        this.partition = racks.partition();
+        this.gates = gates;
+        this.watch = watch;
+        this.time = time;
+        this.host = host;
+    }
+
+    private boolean isInForce() {
+        RackRules rules = racks.rules();
+        return rules != null && RackspanVersion.hasEarlyRemoval(rules.level()) && racks.declaredRacks() > 1;
+    }
+
+    /** Takes over the partition's state, the level, the minimums and the brokers' states, after any of them changed. */
+    public void metadataChanged(int epoch) {
+        if (watch != null && updateFollowers(epoch)) {
+            wake();
+        }
+    }
+
+    private synchronized boolean updateFollowers(int epoch) {
+        UnifiedLog log = partition.log();
+        boolean isNewEpoch = leaderEpoch == null || leaderEpoch != epoch;
+        leaderEpoch = log == null ? null : epoch;
+        if (log == null || !isInForce()) {
+            followers = NOBODY;
+            return false;
+        }
+        updatePhases();
+        List<WatchedFollower> updated = new ArrayList<>();
+        for (int id : partition.replicas()) {
+            if (id == gates.quorum().leader()) {
+                continue;
+            }
+            WatchedFollower known = find(id);
+            WatchedFollower follower = known != null ? known : new WatchedFollower(id, watch, log.logEndOffset());
+            if (isNewEpoch) {
+                follower.lag.restart();
+                // A new leader cannot know which replicas its predecessor removed early
+                if ((known == null || known.phase() == Phase.REMOVED) && isActive(id) && !isMember(id)) {
+                    follower.expect(time.hiResClockMs());
+                }
+            }
+            updated.add(follower);
+        }
+        followers = updated.toArray(NOBODY);
+        return true;
+    }
+
+    /** This broker no longer leads. */
+    public synchronized void forget() {
+        followers = NOBODY;
+        leaderEpoch = null;
+    }
+
+    public void appended() {
+        if (followers.length > 0) {
+            wake();
+        }
+    }
+
+    public void fetched(int id) {
+        WatchedFollower follower = find(id);
+        if (follower != null) {
+            follower.pace.fetched(watch.clockMs());
+            if (follower.lag.isLagging()) {
+                wake();
+            }
+        }
+    }
+
+    private void wake() {
+        if (!isWatched.get() && isWatched.compareAndSet(false, true)) {
+            watch.add(check);
+        }
+    }
+
+    private void check() {
+        isWatched.set(false);
+        if (observe()) {
+            host.act.run();
+        }
+    }
+
+    /** Times the followers, asks for another round if necessary, and returns true if the partition has to act. */
+    private synchronized boolean observe() {
+        boolean isDue = hasDeferredWrites && !(isInsufficient() && sufficesWithRemoved());
+        hasDeferredWrites &= !isDue;
+        boolean needsRound = hasDeferredWrites;
+        UnifiedLog log = partition.log();
+        if (log != null) {
+            updatePhases();
+            for (WatchedFollower follower : followers) {
+                boolean wasLagging = follower.lag.isLagging();
+                needsRound |= observe(follower, log);
+                if (wasLagging && !follower.lag.isLagging()) {
+                    follower.backoff.caughtUp(time.hiResClockMs());
+                }
+                // The high watermark may have been waiting for it to rejoin
+                isDue |= !wasLagging && follower.lag.isLagging() && !isMember(follower.id);
+            }
+            boolean hasProposal = !returning().isEmpty() || !stalled().isEmpty();
+            needsRound |= hasProposal;
+            isDue |= hasProposal && !partition.state().isInflight();
+        }
+        if (needsRound) {
+            wake();
+        }
+        return isDue;
+    }
+
+    /** Returns true if the follower needs another round. One that is removed and overdue is woken by its fetch. */
+    private boolean observe(WatchedFollower follower, UnifiedLog log) {
+        FollowerLag lag = follower.lag;
+        boolean isMember = partition.state().maximalIsr().contains(follower.id);
+        if (!isMember && follower.phase() == Phase.ORDINARY) {
+            lag.clear(log.logEndOffset());
+            return false;
+        }
+        long nowMs = watch.clockMs();
+        long end = end(follower.id);
+        lag.observe(end >= 0, isMember ? Math.max(end, log.highWatermark()) : end, log.logEndOffset(), nowMs);
+        if (isMember && lag.isAwaited() && !lag.isReplicatedElsewhere() && isReplicated(lag.awaited(), true)) {
+            lag.markReplicatedElsewhere(nowMs);
+        }
+        if (isMember && lag.isStalled(nowMs)) {
+            follower.pace.suspect();
+        }
+        return lag.isAwaited() && (isMember || !lag.isOverdue());
+    }
+
+    /** The followers to remove from the ISR. Call it with the partition's write lock, and then {@link #proposed}. */
+    public synchronized List<Integer> stalled() {
+        List<Integer> stalled = List.of();
+        for (WatchedFollower follower : followers) {
+            if (follower.lag.isStalled(watch.clockMs()) && mayRemove(follower)) {
+                stalled = with(stalled, follower.id);
+            }
+        }
+        return stalled;
+    }
+
+    /** A reassignment needs the replicas that it adds, and a hand-over needs the successor. */
+    private boolean mayRemove(WatchedFollower follower) {
+        int id = follower.id;
+        long awaited = follower.lag.awaited();
+        return isMember(id) && end(id) < awaited && follower.mayBeProposed() && isInForce() && !gates.elr().holds()
+            && !host.isAdding.test(id) && id != gates.electable().successor() && isReplicated(awaited, false);
+    }
+
+    /** Call it when the partition's state has the pending shrink, before the write lock is released. */
+    public synchronized void proposed(Collection<Integer> removed) {
+        for (WatchedFollower follower : followers) {
+            if (removed.contains(follower.id)) {
+                follower.proposed(racks.activeEpoch(follower.id));
+            }
+        }
+    }
+
+    /** True if replicas that are not overdue themselves have everything below the offset and meet both minimums. */
+    private boolean isReplicated(long offset, boolean countsRemoved) {
+        List<Integer> holders = List.of();
+        for (WatchedFollower follower : followers) {
+            int id = follower.id;
+            if (end(id) >= offset && !follower.lag.isOverdue() && isActive(id)
+                    && (isMember(id) || countsRemoved && follower.phase() == Phase.REMOVED)) {
+                holders = with(holders, id);
+            }
+        }
+        return !holders.isEmpty() && meetsDeclaredMinimums(with(holders, gates.quorum().leader()));
+    }
+
+    /** Ignores a degrade, so that early removal never puts records in fewer racks than the topic promises. */
+    private boolean meetsDeclaredMinimums(Collection<Integer> replicas) {
+        UnifiedLog log = partition.log();
+        return log != null && replicas.size() >= log.config().minInSyncReplicas
+            && racks.brokerRacks().span(replicas) >= racks.required(racks.declaredRacks());
+    }
+
+    /** The removed followers that the ISR needs now. Their next fetch may be half a second away. */
+    public synchronized List<Integer> returning() {
+        List<Integer> returning = List.of();
+        for (WatchedFollower follower : followers) {
+            if (follower.phase() == Phase.REMOVED && !follower.lag.isOverdue() && isNeeded(follower)) {
+                returning = with(returning, follower.id);
+            }
+        }
+        return returning;
+    }
+
+    private boolean isNeeded(WatchedFollower removed) {
+        for (WatchedFollower other : followers) {
+            if (other.lag.isOverdue() && isMember(other.id) && end(removed.id) >= other.lag.awaited()) {
+                return true;
+            }
+        }
+        return host.isReassigning.getAsBoolean() || gates.elr().holds()
+            || !meetsDeclaredMinimums(partition.state().isr());
+    }
+
+    /** False if this follower, which is outside the ISR, must not join it yet. */
+    public boolean admits(int id) {
+        WatchedFollower follower = find(id);
+        return follower == null || follower.phase() == Phase.ORDINARY || admits(follower);
+    }
+
+    private synchronized boolean admits(WatchedFollower follower) {
+        updatePhases();
+        return follower.phase() != Phase.REMOVED || isNeeded(follower)
+            || !follower.lag.isLagging() && follower.backoff.isOver(time.hiResClockMs());
+    }
+
+    /** False if the high watermark must not wait for this follower, which is outside the ISR, to join it. */
+    public boolean isWorthWaitingFor(int id) {
+        WatchedFollower follower = find(id);
+        return follower == null || follower.phase() == Phase.ORDINARY || !follower.lag.isLagging() && admits(follower);
+    }
+
+    /** True if a write has to be appended although the ISR is insufficient. Call it with the partition's read lock. */
+    public boolean defersRejection() {
+        return followers.length > 0 && isInsufficient() && defer();
+    }
+
+    /** Returns the state of a waiting write, but lets it wait on if only early removal would make it fail. */
+    @SuppressWarnings("unchecked") // T is Scala's Boolean, which Java sees as Object
+    public <T> Tuple2<T, Errors> deferRejection(Tuple2<T, Errors> state) {
+        Errors error = state._2();
+        boolean isRejected =
+            error == Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND || error == Errors.NOT_ENOUGH_RACKS_AFTER_APPEND;
+        return isRejected && followers.length > 0 && defer() ? (Tuple2<T, Errors>) KEEP_WAITING : state;
+    }
+
+    private synchronized boolean defer() {
+        if (!sufficesWithRemoved()) {
+            return false;
+        }
+        hasDeferredWrites = true;
+        wake();
+        return true;
+    }
+
+    private boolean isInsufficient() {
+        UnifiedLog log = partition.log();
+        return log != null && (partition.state().isr().size() < partition.minReplicas(log) || racks.isUnder());
+    }
+
+    /** True if the ISR that the partition would have without early removal meets the minimums in force. */
+    private boolean sufficesWithRemoved() {
+        updatePhases();
+        List<Integer> replicas = new ArrayList<>(partition.state().isr());
+        for (WatchedFollower follower : followers) {
+            int id = follower.id;
+            if (!replicas.contains(id) && (follower.phase() == Phase.REMOVED && host.isCaughtUp.test(id)
+                    || follower.isExpected(time.hiResClockMs()) && isActive(id))) {
+                replicas.add(id);
+            }
+        }
+        UnifiedLog log = partition.log();
+        return log != null && replicas.size() >= partition.minReplicas(log)
+            && racks.brokerRacks().span(replicas) >= racks.required(racks.minRacks());
+    }
+
+    /** The number of followers that are outside the ISR only because of early removal. */
+    synchronized int removedCount() {
+        updatePhases();
+        int count = 0;
+        for (WatchedFollower follower : followers) {
+            count += follower.phase() == Phase.REMOVED ? 1 : 0;
+        }
+        return count;
+    }
+
+    private void updatePhases() {
+        for (WatchedFollower follower : followers) {
+            if (follower.phase() != Phase.ORDINARY) {
+                follower.update(partition.state(), racks.activeEpoch(follower.id), time.hiResClockMs());
+            }
+        }
+    }
+
+    private WatchedFollower find(int id) {
+        for (WatchedFollower follower : followers) {
+            if (follower.id == id) {
+                return follower;
+            }
+        }
+        return null;
+    }
+
+    private boolean isMember(int id) {
+        return partition.state().isr().contains(id);
+    }
+
+    private boolean isActive(int id) {
+        return racks.activeEpoch(id) != WatchedFollower.INACTIVE;
+    }
+
+    /** The log end that a follower has reported in this leader epoch, or -1. */
+    private long end(int id) {
+        return gates.quorum().end(id);
+    }
+
+    /** Appends to a list that starts out as the shared empty one, so that the common case allocates nothing. */
+    private static List<Integer> with(List<Integer> ids, int id) {
+        List<Integer> result = ids.isEmpty() ? new ArrayList<>() : ids;
+        result.add(id);
+        return result;
+    }
+}

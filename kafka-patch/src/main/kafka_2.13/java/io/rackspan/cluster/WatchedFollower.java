@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.cluster;
+
+import org.apache.kafka.server.partition.PartitionState;
+
+/** One follower of one partition on its way out of the ISR and back. Guarded by {@link EarlyRemovalGate}'s monitor. */
+final class WatchedFollower {
+
+    enum Phase {
+        /** In the ISR, or outside it for another reason. Kafka's rules apply. */
+        ORDINARY,
+        /** Its early removal has been proposed. */
+        PROPOSED,
+        /** Outside the ISR only because of early removal. It has to serve its backoff. */
+        REMOVED,
+        /** Removed early, and then fenced or restarted. It rejoins as soon as it has caught up. */
+        RELEASED
+    }
+
+    /** The broker epoch of a broker that is fenced, shutting down or not registered. */
+    static final long INACTIVE = -1;
+
+    final int id;
+    final FollowerPace pace;
+    final FollowerLag lag;
+    final RejoinBackoff backoff = new RejoinBackoff();
+
+    private final StallWatch watch;
+    private volatile Phase phase = Phase.ORDINARY;
+    private long proposedBrokerEpoch;
+    private long retryAtMs = Long.MIN_VALUE;
+    private long expectedUntilMs = Long.MIN_VALUE;
+
+    WatchedFollower(int id, StallWatch watch, long logEnd) {
+        this.id = id;
+        this.watch = watch;
+        this.pace = watch.pace(id);
+        this.lag = new FollowerLag(pace, watch.settings(), logEnd);
+    }
+
+    /** Needs no lock. */
+    Phase phase() {
+        return phase;
+    }
+
+    void proposed(long brokerEpoch) {
+        phase = Phase.PROPOSED;
+        proposedBrokerEpoch = brokerEpoch;
+    }
+
+    /** False shortly after the controller has rejected its removal. */
+    boolean mayBeProposed() {
+        return watch.clockMs() >= retryAtMs;
+    }
+
+    /** Moves to the phase that matches the partition's state and the broker's current epoch. */
+    void update(PartitionState state, long brokerEpoch, long nowMs) {
+        boolean isMember = state.isr().contains(id);
+        if (phase == Phase.PROPOSED) {
+            if (!isMember) {
+                phase = Phase.REMOVED;
+                backoff.removed(nowMs);
+                watch.markRemoval();
+            } else if (!state.isInflight()) {
+                phase = Phase.ORDINARY;
+                retryAtMs = watch.clockMs() + watch.settings().thresholdMs();
+            }
+        } else if (phase != Phase.ORDINARY && isMember) {
+            phase = Phase.ORDINARY;
+            backoff.rejoined(nowMs);
+        }
+        if (phase == Phase.REMOVED && (brokerEpoch == INACTIVE || brokerEpoch != proposedBrokerEpoch)) {
+            phase = Phase.RELEASED;
+            backoff.forget();
+        }
+    }
+
+    /** Expects the follower, which is outside the ISR, to rejoin with its first fetch of this leader epoch. */
+    void expect(long nowMs) {
+        expectedUntilMs = nowMs + watch.settings().startupMs();
+    }
+
+    boolean isExpected(long nowMs) {
+        return nowMs < expectedUntilMs;
+    }
+}
