@@ -1,14 +1,15 @@
 apiVersion: rackspan/v1
 name: rack-killed
 about: >-
-  In every block all brokers in a rack of followers are killed. With Kafka's default timeouts, the cluster notices after
-  about 9 s.
+  In every block all brokers in a rack of followers are killed. Early ISR removal and early fencing are off, so the
+  cluster notices after Kafka's default of about 9 s.
 cluster:
   racks: {a: 1, b: 1, c: 1}
   controllers: 1
   profile: kafka-defaults
   jvm: full
   metrics: false
+  broker: {replica.early.removal.enable: false, broker.early.fencing.enable: false}
 topic:
   leaders: [a]
   replication: 3

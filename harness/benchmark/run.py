@@ -28,6 +28,7 @@ from harness.recording import awaited_sets, electable_sets, follower_fetches
 from harness.run_folder.run_folder import RunFolder
 from harness.spec import kafka_settings
 from harness.spec.cluster_spec import ClusterSpec
+from harness.spec.profiles import TIMEOUTS_ONLY
 from harness.spec.rackspan_level import at_level
 
 _RTT_SAMPLES, _RTT_ROUNDS = 15, 4
@@ -115,6 +116,10 @@ def cluster_spec(
     stem = workload.cluster.name if "name" in workload.cluster.model_fields_set else workload.name
     changes: dict[str, Any] = {"name": f"bench-{number}-{stem}"[:40].rstrip("-"), "distribution": distribution}
     changes["broker"] = {**workload.cluster.broker, **(broker or {})}
+    if distribution != "stock" and workload.fault is not None and workload.fault.how == "pause":
+        # A block is valid only if the paused follower stays in the ISR.
+        unset = {name: value for name, value in TIMEOUTS_ONLY.items() if name not in workload.cluster.settings}
+        changes["broker"] = unset | changes["broker"]
     if level is not None:
         changes["features"] = workload.cluster.features | at_level(level)["features"]
     if workload.oracle:

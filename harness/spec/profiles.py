@@ -21,6 +21,13 @@ FAST_FAILOVER = {
 
 TIMEOUTS: dict[Profile, dict[str, str]] = {"fast-failover": FAST_FAILOVER, "kafka-defaults": {}}
 
+# For scenarios in which a paused, slow or cut-off broker must keep its role until one of Kafka's time-outs expires.
+TIMEOUTS_ONLY = {
+    "replica.early.removal.enable": "false",
+    "broker.early.fencing.enable": "false",
+    "leader.isolation.handover.enable": "false",
+}
+
 # Heaps of a few hundred MB and two cores for nine processes: the cleaner's default buffer alone is 128 MB.
 SMALL_MACHINE = {
     "log.cleaner.dedupe.buffer.size": "8388608",

@@ -11,6 +11,7 @@ from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import LoadService
 from harness.faults.process import nodes_down
 from harness.recording.metrics import scrape, total
+from harness.spec.profiles import TIMEOUTS_ONLY
 from system_tests.lib import acks, expect
 from system_tests.lib.base import RackTest
 from system_tests.lib.electable_set import electable_set, is_led
@@ -18,7 +19,7 @@ from system_tests.lib.kafka_racks import ask
 
 MODES = {"quorum": acks.QUORUM, "all": "all"}
 # A follower that is paused for less than a session stays in sync.
-SETTINGS = {"broker.session.timeout.ms": 20000, "replica.lag.time.max.ms": 240000}
+SETTINGS = {"broker.session.timeout.ms": 20000, "replica.lag.time.max.ms": 240000, **TIMEOUTS_ONLY}
 SECONDS = 120.0
 RECORDS = 50
 WAITING = "kafka_controller_KafkaController_PartitionsWithoutElectableReplicaCount"

@@ -13,6 +13,7 @@ from harness.ducktape_support.steered_service import Row
 from harness.recording.metrics import total
 from harness.recording.segments import end_offset
 from harness.run_folder.run_folder import RunFolder
+from harness.spec.profiles import TIMEOUTS_ONLY
 
 QUORUM = "min.insync.replicas"  # acks as its name, and as metrics label it
 NUMBER = "-2"  # the same on the wire, and for clients that know numbers only
@@ -25,7 +26,7 @@ REQUESTS = "kafka_server_ProduceAcks_Requests_total"
 LATENCY_MS = "kafka_server_ProduceAcks_LatencyMs"  # by acks and stat
 
 # A paused broker stays registered and in sync for longer than any test keeps it paused.
-LASTING = {"broker.session.timeout.ms": 240000, "replica.lag.time.max.ms": 240000}
+LASTING = {"broker.session.timeout.ms": 240000, "replica.lag.time.max.ms": 240000, **TIMEOUTS_ONLY}
 
 # A dead broker is missed soon, one on a machine that stalls for some seconds is not.
 CALM = {"broker.session.timeout.ms": 6000, "replica.lag.time.max.ms": 6000}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from harness.common.wait import wait_for
 from harness.recording.log_errors import Allowed
+from harness.spec.profiles import TIMEOUTS_ONLY
 from system_tests.lib import expect
 from system_tests.lib.base import RackTest
 from system_tests.lib.kafka_racks import ask
@@ -21,7 +22,9 @@ class Alerts(RackTest):
     @needs_prometheus
     def test_each_alert_of_an_outage_fires_and_no_other(self) -> None:
         """Times of the rules are shorter; each set of alerts is complete, and all resolve when the racks are back."""
-        with self.racks(self.spec("a:1,b:1,c:1"), [UNREACHED, expect.REPLICAS_REFUSED], shared=False) as kafka:
+        # The shortened rules would also fire for a follower that a busy machine stalls briefly.
+        spec = self.spec("a:1,b:1,c:1", settings=TIMEOUTS_ONLY)
+        with self.racks(spec, [UNREACHED, expect.REPLICAS_REFUSED], shared=False) as kafka:
             topics = self.topics(kafka)
             topics.create("orders", [[1, 2, 3]], min_insync_racks=2)
             topics.create("alone", [[3]])

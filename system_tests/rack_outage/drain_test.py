@@ -9,6 +9,7 @@ from typing import Any
 from harness.admin.reassignment import places, submit, wait_reassigned
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
+from harness.spec.profiles import TIMEOUTS_ONLY
 from system_tests.lib import acks, expect
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.electable_set import electable_set
@@ -26,7 +27,7 @@ class Drain(RackTest):
 
     def test_leadership_leaves_a_rack_and_returns(self) -> None:
         """No record is lost, the partitions that cannot move are named, and a running reassignment keeps its target."""
-        spec = self.spec("a:2,b:1,c:1", settings={**PATIENT, **BALANCING}, nodes=SLOW)
+        spec = self.spec("a:2,b:1,c:1", settings={**PATIENT, **TIMEOUTS_ONLY, **BALANCING}, nodes=SLOW)
         with self.racks(spec, [expect.OVERTAKEN, expect.NEW_REPLICA], shared=False) as kafka:
             drain = partial(ask, kafka, "drain", "--state-file", str(Path(kafka.kafka.folder) / "drain.json"))
             topics = self.topics(kafka)

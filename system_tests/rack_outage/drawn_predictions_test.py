@@ -15,6 +15,7 @@ from harness.ducktape_support.load_service import Acks
 from harness.faults.new_disk import disk_replaced
 from harness.faults.power import power_cut
 from harness.faults.process import How
+from harness.spec.profiles import TIMEOUTS_ONLY
 from system_tests.lib import acks, expect, outages
 from system_tests.lib.base import RackTest
 from system_tests.lib.drawn_losses import (
@@ -35,6 +36,8 @@ RECORDS = 3
 MODES = {"acksAll": "all", "acksMinInsyncReplicas": acks.QUORUM}
 SECONDS = 120.0
 SETTLED_S = 15.0
+# A prediction holds only for the ISR that it was made with, so a brief stall must not change the ISR.
+SETTINGS = {**acks.CALM, **TIMEOUTS_ONLY}
 
 
 @dataclass(frozen=True)
@@ -65,7 +68,7 @@ class DrawnPredictions(RackTest):
         lost = 0
         for drawn in map(draw, range(4)):
             with self.racks(
-                self.spec(drawn.spec, settings=acks.CALM), [expect.REPLICAS_REFUSED, *outages.NEW_DISK], shared=False
+                self.spec(drawn.spec, settings=SETTINGS), [expect.REPLICAS_REFUSED, *outages.NEW_DISK], shared=False
             ) as kafka:
                 play = self.with_topics(kafka, drawn, answers)
                 lost += self.lose_data(play, draw_data_loss(drawn))
@@ -97,7 +100,7 @@ class DrawnPredictions(RackTest):
 
     def cluster(self, drawn: DrawnCluster, answers: AnswerCounts) -> None:
         """One cluster: what a setting would refuse, then each loss."""
-        with self.racks(self.spec(drawn.spec, settings=acks.CALM), [expect.REPLICAS_REFUSED]) as kafka:
+        with self.racks(self.spec(drawn.spec, settings=SETTINGS), [expect.REPLICAS_REFUSED]) as kafka:
             play = self.with_topics(kafka, drawn, answers)
             self.preflight(play)
             for number, loss in enumerate(drawn.losses):

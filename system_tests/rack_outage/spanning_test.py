@@ -21,6 +21,7 @@ class SpanningIsr(RackTest):
             for name, acks in sent.items():
                 expect.all_acknowledged(acks, 100)
                 expect.once_each([acks], self.read(kafka, name))
+            kafka.wait_in_sync("spare")  # a follower that stalled on a busy machine may have been removed early
             samples = kafka.samples()
             assert total(samples, expect.UNDER_RACKS) == 0
             assert total(samples, expect.AT_RACKS) == 3

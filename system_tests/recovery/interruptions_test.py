@@ -5,6 +5,7 @@ from __future__ import annotations
 from harness.admin.reassignment import submit, wait_reassigned
 from harness.common.wait import pause
 from harness.faults.new_disk import replace_disk
+from harness.spec.profiles import TIMEOUTS_ONLY
 from system_tests.lib import acks, expect, outages
 from system_tests.lib.base import RackTest
 from system_tests.lib.outages import TWO_RACKS, TWO_SITES
@@ -25,7 +26,8 @@ class Interruptions(RackTest):
     def test_a_live_replica_dies_before_it_reports(self) -> None:
         """The only in-sync replica returns intact while a lagging replica hangs. It leads once that one is fenced."""
         nodes = {"a2": {"settings": LAGGING}}
-        spec = self.spec("a:2,b:1", settings={**acks.CALM, "broker.session.timeout.ms": 30000}, nodes=nodes)
+        settings = {**acks.CALM, **TIMEOUTS_ONLY, "broker.session.timeout.ms": 30000}
+        spec = self.spec("a:2,b:1", settings=settings, nodes=nodes)
         with self.racks(spec, outages.ALLOWED, shared=False) as kafka:
             writers = Writers(self, kafka)
             writers.add("orders", [[1, 2, 3]], "all", **TWO_SITES)

@@ -9,6 +9,7 @@ from functools import partial
 from harness.admin.reassignment import lead, reassign
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
+from harness.spec.profiles import TIMEOUTS_ONLY
 from system_tests.lib import acks, expect
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.electable_set import electable_set, is_led
@@ -39,7 +40,7 @@ class PreferredLeader(RackTest):
     @contextmanager
     def preferred_replicas_changed(self, settings: dict[str, object]) -> Iterator[KafkaRacks]:
         """Reorders the replicas of topics under load. After the block, checks the leaders and every record."""
-        spec = self.spec("a:2,b:1,c:1", settings={**PATIENT, **settings}, nodes=SLOW)
+        spec = self.spec("a:2,b:1,c:1", settings={**PATIENT, **TIMEOUTS_ONLY, **settings}, nodes=SLOW)
         with self.racks(spec, [expect.OVERTAKEN], shared=False) as kafka:
             producers = {}
             for topic, (first, _) in MOVES.items():

@@ -9,6 +9,7 @@ from harness.common.wait import Pending, pause, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.rack import rack_down
 from harness.recording.log_errors import Allowed
+from harness.spec.profiles import TIMEOUTS_ONLY
 from harness.third_party_clients.registry import named
 from system_tests.lib import acks, expect
 from system_tests.lib.base import RackTest
@@ -33,7 +34,9 @@ class ClientMatrix(RackTest):
 
     def test_all_clients(self) -> None:
         """Runs all scenes, writes the results to matrix.json and defaults.json, and compares them with the page."""
-        with self.racks(self.spec("a:2,b:1", settings=acks.CALM), [expect.REPLICAS_REFUSED, GROUP]) as kafka:
+        # The clients saturate a small machine, and the scenes wait for all partitions to be in sync at once.
+        spec = self.spec("a:2,b:1", settings={**acks.CALM, **TIMEOUTS_ONLY})
+        with self.racks(spec, [expect.REPLICAS_REFUSED, GROUP]) as kafka:
             group = ClientGroup(self, kafka)
             self.scenes(kafka, group)
         results = group.evaluated()

@@ -230,6 +230,14 @@ def test_an_oracle_enables_the_fetch_log_of_brokers() -> None:
     assert (spec.name, spec.distribution, spec.debug) == ("bench-0-mine", "rackspan", [])
 
 
+def test_a_paused_follower_is_kept_in_the_isr_unless_the_workload_decides() -> None:
+    paused, name = workload.load("paused-follower"), "replica.early.removal.enable"
+    assert cluster_spec(paused, "rackspan", None, 0).broker[name] == "false"
+    assert cluster_spec(paused, "rackspan", None, 0, {name: "true"}).broker[name] == "true"
+    assert name not in cluster_spec(paused, "stock", None, 0).broker
+    assert name not in cluster_spec(workload.load("quiet"), "rackspan", None, 0).broker
+
+
 def test_modes_of_one_distribution_at_two_levels_have_a_cluster_each() -> None:
     modes = workload.load("electable-racks").modes
     assert [m.cluster for m in modes] == [("rackspan", level) for level in (2, 1, 1, 2)]
