@@ -23,7 +23,7 @@ def produce(options: Any, records: Records) -> None:
     }
     if options.retries is not None:
         settings["retries"] = options.retries
-    producer = Producer(settings)
+    producer = Producer(settings | dict(options.setting))
     started(options, False)
     stop = threading.Event()
     on_stop(stop.set)

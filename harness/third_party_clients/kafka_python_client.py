@@ -21,6 +21,7 @@ def produce(options: Any, records: Records) -> None:
         settings["retries"] = options.retries
     if options.retries is not None or options.idempotence == "off":
         settings["enable_idempotence"] = False
+    settings |= dict(options.setting)
     acks = options.acks if options.acks == "all" else int(options.acks)
     producer = KafkaProducer(bootstrap_servers=options.bootstrap, acks=acks, linger_ms=0, **settings)
     started(options, producer.config["enable_idempotence"])

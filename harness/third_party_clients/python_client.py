@@ -4,7 +4,7 @@
         --producer NAME
 
 Beside the common options it takes some that only tests of Python clients use: --acks, --retries, --request-timeout-ms,
---idempotence off (kafka-python).
+--idempotence off (kafka-python), --setting KEY=VALUE (any producer setting of kafka-python or confluent-kafka).
 """
 
 from __future__ import annotations
@@ -43,7 +43,16 @@ def _options() -> Any:
     produce.add_argument("--retries", type=int)
     produce.add_argument("--acks", default="all")
     produce.add_argument("--idempotence", choices=("library", "off"), default="library")
-    return parser.parse_args()
+    produce.add_argument("--setting", type=_setting, action="append", default=[], metavar="KEY=VALUE")
+    options = parser.parse_args()
+    if options.client == "aiokafka" and getattr(options, "setting", None):
+        parser.error("aiokafka does not support --setting")
+    return options
+
+
+def _setting(text: str) -> tuple[str, str | int]:
+    name, value = text.split("=", 1)
+    return name, int(value) if value.isdigit() else value
 
 
 if __name__ == "__main__":
