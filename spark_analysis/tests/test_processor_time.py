@@ -11,6 +11,7 @@ import pytest
 
 from spark_analysis.report import document, render
 from spark_analysis.report.benchmark import trials
+from spark_analysis.report.benchmark.warnings import bench_warnings
 from spark_analysis.statistics.verdict_words import GOAL_MET, IMPROVED, NO_CONTROL, REGRESSED
 from spark_analysis.tests import plain_counts
 from spark_analysis.tests.generated_bench import bench_run
@@ -134,3 +135,16 @@ def test_brokers_that_become_faster_during_a_run_are_warned_of(tmp_path: Path, f
     page = render.page(document.build([plain_counts.part(file.parent)], []))
     assert ("they may not have been warmed up. Raise blocks.warmup_in_turns." in page) == warned
     assert ("with acks=all, the brokers used 2.00 times as much CPU time" in page) == warned
+
+
+@pytest.mark.parametrize(
+    ("jvm", "median_us", "warned"), [("quick", 4_000, True), ("quick", 600_000, False), ("full", 600_000, True)]
+)
+def test_without_the_optimizing_compiler_only_an_effect_on_latency_is_warned_of(
+    tmp_path: Path, jvm: str, median_us: int, warned: bool
+) -> None:
+    data = plain_counts.section(_run(tmp_path / "run"))
+    data["workload"]["cluster"] = {"jvm": jvm}
+    data["processor_time"]["modes"] = [{"mode": "m", "role": "baseline", "seconds": 2_000, "first_over_last": 1.5}]
+    data["pooled"] = [{"role": "baseline", "per_thousand": 500, "value_us": median_us}]
+    assert any("warmed up" in warning for warning in bench_warnings("run", data)) == warned

@@ -10,6 +10,8 @@ from spark_analysis.report.benchmark.oracle import early
 
 # Processor time per record, first rounds / last rounds, from which brokers may still have been compiling.
 _NOT_WARM = 1.25
+# Extra CPU time per record, as a share of the median latency, below which it cannot matter to that latency.
+_NEGLIGIBLE = 0.02
 
 
 def bench_warnings(name: str, data: dict[str, Any]) -> list[str]:
@@ -19,12 +21,12 @@ def bench_warnings(name: str, data: dict[str, Any]) -> list[str]:
     found += [f"{text}: the ideal is wrong there." for mode in modes if (text := early(mode))]
     if data["cpu_busy"] is not None and data["cpu_busy"] >= words.SATURATED:
         found.append(words.machine(data))
-    return [f"{name}: {sentence}" for sentence in found + _not_warm(data["processor_time"])]
+    return [f"{name}: {sentence}" for sentence in found + _not_warm(data)]
 
 
-def _not_warm(processor_time: dict[str, Any] | None) -> list[str]:
+def _not_warm(data: dict[str, Any]) -> list[str]:
     """The mode whose brokers became faster most, if that is much."""
-    modes = processor_time["modes"] if processor_time else []
+    modes = [row for row in data["processor_time"]["modes"] if _matters(row, data)] if data["processor_time"] else []
     factor, mode = max(((row["first_over_last"] or 0, row["mode"]) for row in modes), default=(0, ""))
     if factor < _NOT_WARM:
         return []
@@ -32,6 +34,19 @@ def _not_warm(processor_time: dict[str, Any] | None) -> list[str]:
         f"with {mode}, the brokers used {factor:.2f} times as much CPU time per record in the first rounds as in the "
         "last: they may not have been warmed up. Raise blocks.warmup_in_turns."
     ]
+
+
+def _matters(row: dict[str, Any], data: dict[str, Any]) -> bool:
+    """False if the run measures only latency, and the mode's extra CPU time was too small to change its median.
+
+    Without the optimizing compiler (`jvm: quick`), CPU time says nothing about production.
+    """
+    if data["workload"].get("cluster", {}).get("jvm") != "quick" or not row["first_over_last"]:
+        return True
+    medians = [r["value_us"] for r in data["pooled"] if (r["role"], r["per_thousand"]) == (row["role"], 500)]
+    # Seconds per million records are microseconds per record.
+    extra_us = row["seconds"] * (row["first_over_last"] - 1)
+    return not medians or any(median is None or extra_us >= _NEGLIGIBLE * median for median in medians)
 
 
 def _blocks(data: dict[str, Any]) -> list[str]:
