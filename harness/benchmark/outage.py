@@ -1,20 +1,24 @@
 """An outage of a topic that requires two of three racks: one rack fails, then a second, and both return.
 
-Writes continue after the first failure and are rejected after the second, until min.insync.racks is lowered.
+Writes continue after the first failure and are rejected after the second, until min.insync.racks is lowered. A stock
+cluster can suffer the same faults at the same time, for comparison.
 """
 
 from __future__ import annotations
 
 import tempfile
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
 from harness.admin.topics import MIN_RACKS, Topics
 from harness.benchmark.load_clients import LoadClients, load_clients, resident_of
+from harness.benchmark.stock_twin import StockTwin, stock_twin, topic_of
 from harness.cluster.kafka_cluster import KafkaCluster
+from harness.common.errors import usage_error
 from harness.common.progress import Progress
 from harness.common.wait import Pending, pause, wait_for
 from harness.faults.process import heal, reported
@@ -66,14 +70,21 @@ def run_outage(
     stretches: Stretches | None = None,
     campaign: dict[str, Any] | None = None,
     progress: Progress | None = None,
+    with_stock: bool = False,
 ) -> Path:
     """Brings a cluster up, takes racks away under load, and returns the run folder; about 70 s.
 
     Three producers with acks=all differ in patience: one waits through the outage, one gives a record up after 3 s, one
-    never retries and so shows every refusal as it comes. Raises RackspanError; the run folder is then marked failed.
+    never retries and so shows every refusal as it comes. `with_stock` adds a stock cluster with a copy of the first
+    producer, and needs the local backend. Raises RackspanError; the run folder is then marked failed.
     """
     progress = progress or Progress()
     spec = spec or parse(THREE_RACKS)
+    if with_stock and spec.backend != "local":
+        observed = f"backend {spec.backend}"
+        raise usage_error(
+            "cannot run a stock cluster next to the outage", observed=observed, do="use the local backend"
+        )
     times = stretches or Stretches()
     described: dict[str, Any] = {
         "cluster": spec.model_dump(),
@@ -88,6 +99,7 @@ def run_outage(
         KafkaCluster.running(spec, progress=progress) as cluster,
         resident_of(cluster) as resident,
         load_clients(run, resident) as load,
+        ExitStack() as stack,
     ):
         run.update(versions=cluster.distribution.versions("distribution"), patches=cluster.distribution.patches)
         racks = topic_racks(cluster.plan)
@@ -96,22 +108,33 @@ def run_outage(
         replicas = assignment([n for n in cluster.plan.brokers if n.rack in racks])
         for topic in (TOPIC, _WARM_UP):
             topics.create(topic, replicas, min_insync_racks=NEEDED, min_insync_replicas=2)
+        stock = stack.enter_context(stock_twin(spec, run, progress)) if with_stock else None
+        if stock:
+            for topic in (topic_of(TOPIC), _WARM_UP):
+                stock.create(topic, replicas)
+            stock.cluster.wait_in_sync()
         cluster.wait_in_sync()
+        with progress.step("effects of rack losses predicted"):
+            predicted_losses.record(cluster, run, [TOPIC])
+        # Before the warm-up, because the first scrapes of a broker cost the most CPU time.
         sampler = Sampler(cluster.plan.brokers, run)
         sampler.start()
-        try:
-            with progress.step("brokers and client warmed up"), _warming_up(resident, cluster, run, 3 * rate):
-                predicted_losses.record(cluster, run, [TOPIC])
-                pause(times.warm_up)
-            with progress.step("producers started"):
-                witness = _start(load, cluster, rate)
-            _story(cluster, topics, run, witness, times, progress)
-            with progress.step("producers stopped"):
-                load.stop()
-        finally:
-            sampler.stop()
+        stack.callback(sampler.stop)
+        with progress.step("brokers and client warmed up"), ExitStack() as warming:
+            warming.enter_context(_warming_up(resident, cluster, run, 3 * rate))
+            if stock:
+                warming.enter_context(_warming_up(stock.resident, stock.cluster, run, 3 * rate))
+            pause(times.warm_up)
+        with progress.step("producers started"):
+            witness = _start(load, cluster, rate, stock)
+        _story([cluster, *([stock.cluster] if stock else [])], topics, run, witness, times, progress)
+        with progress.step("producers stopped"):
+            load.stop()
+            if stock:
+                stock.load.stop()
         with progress.step("topic read back"):
             rows = load.read_back(TOPIC, cluster)
+            rows += stock.load.read_back(topic_of(TOPIC), stock.cluster) if stock else 0
         progress.note(f"{rows} records read back")
     return run.path
 
@@ -121,34 +144,43 @@ def _warming_up(resident: ResidentClient, cluster: KafkaCluster, run: RunFolder,
     """Writes to a separate topic during the block, from the producers' JVM. These records are not part of the run."""
     with tempfile.TemporaryDirectory(prefix="rackspan-warm-up-") as folder:
         produce = Produce(_WARM_UP, cluster.bootstrap, _WARM_UP, Path(folder, "records"), rate=rate, control=True)
-        with resident.run(produce.args(), run.logs / f"{_WARM_UP}.log") as client:
+        with resident.run(produce.args(), run.logs / f"{_WARM_UP}-{cluster.name}.log") as client:
             client.wait_line("started", 60)
             yield
             client.stop(60)
 
 
 @contextmanager
-def _losing_racks(cluster: KafkaCluster, run: RunFolder) -> Iterator[Callable[[str], None]]:
-    """Yields a function that kills a rack. Unlike nested `rack_down` blocks, this restarts all racks together."""
+def _losing_racks(clusters: Sequence[KafkaCluster], run: RunFolder) -> Iterator[Callable[[str], None]]:
+    """Yields a function that kills a rack in each cluster. Unlike nested `rack_down` blocks, this restarts all racks
+    together.
+    """
     lost: dict[str, dict[str, Any]] = {}
 
+    def in_each(action: Callable[[KafkaCluster], None]) -> None:
+        with ThreadPoolExecutor(len(clusters)) as pool:
+            others = [pool.submit(action, cluster) for cluster in clusters[1:]]
+            action(clusters[0])
+            for other in others:
+                other.result()
+
     def lose(rack: str) -> None:
-        data = lost[f"rack_down {rack}"] = reported(cluster, f"rack:{rack}")[1] | {"how": "kill"}
+        data = lost[f"rack_down {rack}"] = reported(clusters[0], f"rack:{rack}")[1] | {"how": "kill"}
         run.event("fault", f"rack_down {rack}", "begin", data)
-        cluster.kill(data["nodes"])
+        in_each(lambda cluster: cluster.kill(data["nodes"]))
 
     try:
         yield lose
     finally:
         for name, data in lost.items():
             run.event("fault", name, "end", data)
-        heal(cluster, [node for data in lost.values() for node in data["nodes"]])
+        in_each(lambda cluster: heal(cluster, [node for data in lost.values() for node in data["nodes"]]))
         for name, data in lost.items():
             run.event("fault", f"{name} healed", "point", data)
 
 
-def _start(load: LoadClients, cluster: KafkaCluster, rate: float) -> LoadClient:
-    """The three producers, sending from the same moment on; returns the one that never retries."""
+def _start(load: LoadClients, cluster: KafkaCluster, rate: float, stock: StockTwin | None) -> LoadClient:
+    """The producers, sending from the same moment on; returns the one that never retries."""
     plain = Produce("patient", cluster.bootstrap, TOPIC, Path(), rate=rate, start_paused=True, close_seconds=20)
     requested = [
         replace(plain, delivery_timeout_ms=60_000),
@@ -156,28 +188,31 @@ def _start(load: LoadClients, cluster: KafkaCluster, rate: float) -> LoadClient:
         replace(plain, producer="no-retry", delivery_timeout_ms=5000, retries=0),
     ]
     started = [load.start(produce, cluster) for produce in requested]
-    for process in started:
+    for process in [*started, *([stock.start_like(requested[0])] if stock else [])]:
         process.resume()
     return started[-1]
 
 
 def _story(
-    cluster: KafkaCluster,
+    clusters: Sequence[KafkaCluster],
     topics: Topics,
     run: RunFolder,
     witness: LoadClient,
     times: Stretches,
     progress: Progress,
 ) -> None:
+    cluster = clusters[0]
     with run.phase("steady"), progress.step(f"steady for {times.steady:g} s"):
         _acknowledged(witness, 0)
         pause(times.steady)
-    with _losing_racks(cluster, run) as lose:
+    with _losing_racks(clusters, run) as lose:
         if SPARE_RACK in topic_racks(cluster.plan):
             lose(SPARE_RACK)
             with run.phase("one-rack-lost"), progress.step(f"rack {SPARE_RACK} down, writes continue"):
                 remaining = sum(n.rack in RACKS for n in cluster.plan.brokers)
                 wait_for(f"rack {SPARE_RACK} to leave the ISR", lambda: topics.in_sync(TOPIC) <= remaining, 30)
+                for other in clusters:
+                    _wait_fenced(other, SPARE_RACK)
                 _acknowledged(witness, _total(witness))
                 pause(times.steady)
         rejected = _rejected(witness)
@@ -198,6 +233,12 @@ def _story(
         _set(topics, run, 1, NEEDED)
         _acknowledged(witness, before)
         pause(times.restored)
+
+
+def _wait_fenced(cluster: KafkaCluster, rack: str) -> None:
+    wait_for(
+        f"rack {rack} of {cluster.name} to be fenced", lambda: rack not in cluster.view().racks.values(), 30, every=0.5
+    )
 
 
 def _set(topics: Topics, run: RunFolder, old: int, new: int) -> None:

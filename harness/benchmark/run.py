@@ -188,8 +188,9 @@ def _turn(
     place = f"block {number + 1} of {total}" if number < total else f"block {number + 1}, replacing an invalid one"
     with progress.step(f"{place}, round {pair + 1}: {mode.shown}"):
         mode_run.resume()
-        pause(plan.settle)
+        settled = time.monotonic() + plan.settle
         data |= _links(own.cluster) if own else {}
+        pause(max(0.0, settled - time.monotonic()))
         if workload.ramp is not None:
             invalid = _ramp(run, workload, workload.ramp, mode_run, data, seed)
         elif workload.fault is None or own is None:

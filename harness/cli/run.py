@@ -6,7 +6,7 @@ import json
 import sys
 from dataclasses import replace
 from pathlib import Path
-from typing import Annotated, Any, Literal
+from typing import Annotated, Literal
 
 import typer
 
@@ -23,22 +23,45 @@ from harness.common.progress import Progress
 from harness.distribution.build import build
 from harness.network.link_measurement import DelaysNotHeld
 from harness.network.netns_support import attempt
+from harness.spec.cluster_spec import parse
 from harness.test_runner import test_stages
 from harness.test_runner.stage_list import plan_stages
 
 FAR_RACK, PAUSED_FOLLOWER, ONE_PRODUCER = "far-rack", "paused-follower", "one-producer"
+# Records per second of each producer of the outage. More would make two clusters queue for two CPUs.
+OUTAGE_RATE = 30.0
 # Of the outage of a trial run: as many records as its page needs.
-TRIAL_RATE = 30.0
+TRIAL_RATE = 20.0
 # As many rounds as a verdict needs, and as many records as a p99 needs.
 SHORT_ROUNDS, SHORT_SECONDS, SHORT_WARMUP = 6, 4.0, 15.0
 # Seconds of warm-up in turns that suffice without the optimizing compiler.
-QUICK_TURNS = 15.0
+QUICK_TURNS = 12.0
+# Seconds of warm-up of all modes at once, and rounds that may replace invalid ones.
+QUICK_WARMUP, SPARE_ROUNDS = 4.0, 2
+# The far rack gets its 10,000 records per mode from a higher rate. One producer needs only enough for a median.
+FAR_RATE, FAR_SECONDS, ONE_PRODUCER_SECONDS, ONE_PRODUCER_WARMUP = 227.0, 7.4, 2.0, 8.0
 
 
 def comparisons() -> tuple[Workload, Workload]:
     """acks=min.insync.replicas beside acks=all: with one rack far away, and with a follower that is paused."""
     paused = workload.load(PAUSED_FOLLOWER).changed(rounds=SHORT_ROUNDS, seconds=SHORT_SECONDS, warmup=SHORT_WARMUP)
     return workload.load(FAR_RACK), paused
+
+
+def shortened() -> tuple[Workload, Workload, Workload]:
+    """The two comparisons and the one with stock Kafka, with the lengths that the main job can afford."""
+    far, paused = comparisons()
+    far = far.model_copy(update={"load": far.load.model_copy(update={"rate": FAR_RATE})})
+    return (
+        _with_blocks(far, seconds=FAR_SECONDS, warmup=QUICK_WARMUP),
+        _with_blocks(paused),
+        _with_blocks(workload.load(ONE_PRODUCER), seconds=ONE_PRODUCER_SECONDS, warmup=ONE_PRODUCER_WARMUP),
+    )
+
+
+def _with_blocks(given: Workload, **lengths: float) -> Workload:
+    blocks = given.blocks.model_copy(update={"spare": min(given.blocks.spare, SPARE_ROUNDS), **lengths})
+    return given.model_copy(update={"blocks": blocks})
 
 
 def on_jvm(given: Workload, jvm: Literal["quick", "full"]) -> Workload:
@@ -94,23 +117,26 @@ def run(
     ] = None,
 ) -> None:
     """Build, run the outage tests and the latency comparisons on real clusters, and write the report."""
-    from harness.benchmark.outage import Stretches, run_outage  # as in `compare`
+    from harness.benchmark.outage import THREE_RACKS, Stretches, run_outage  # as in `compare`
 
     far, paused, one_producer = (
-        on_jvm(w.changed(rounds=rounds, seconds=block, warmup=warmup), jvm or "quick")
-        for w in (*comparisons(), workload.load(ONE_PRODUCER))
+        on_jvm(w.changed(rounds=rounds, seconds=block, warmup=warmup), jvm or "quick") for w in shortened()
     )
     progress = ConsoleProgress()
     install([*BUILD, NETWORKS], progress)
     build(progress)
     folder = (results or results_folder()).resolve()
     plan = test_stages.total(test_stages.run(plan_stages(folder), folder / "logs", progress, extra=1))
-    trial: dict[str, Any] = {"rate": TRIAL_RATE} if jvm == "quick" else {}
-    stretches = Stretches() if block is None else Stretches(*[block] * 4)
+    rate = TRIAL_RATE if jvm == "quick" else OUTAGE_RATE
+    # With Kafka's default timeouts, so that stock Kafka stalls for as long as it does in production.
+    spec = parse(THREE_RACKS | {"profile": "kafka-defaults"})
+    stretches = (
+        Stretches(steady=4, refused=6, lowered=3, restored=3, warm_up=7) if block is None else Stretches(*[block] * 4)
+    )
     if warmup is not None:
         stretches = replace(stretches, warm_up=min(warmup, stretches.warm_up))
     runs = [
-        run_outage(report.runs_folder(), stretches=stretches, progress=progress, **trial),
+        run_outage(report.runs_folder(), spec=spec, rate=rate, stretches=stretches, progress=progress, with_stock=True),
         compare(report.runs_folder(), far, paused, progress),
     ]
     if beside_stock := _with_delays(report.runs_folder(), one_producer, "skipping the stock comparison", progress):

@@ -58,15 +58,22 @@ def outage(data: dict[str, Any], name: str) -> str:
     with plt.rc_context({**STYLE, "svg.hashsalt": name}):
         end = max(data["seconds"], width)
         span = span_within(series["span"], end)
-        panels = 3 if span else 2
-        heights = [3, 2.4, 1.1][:panels]
+        stock = series.get("stock", [])
+        heights = [*([1.6] if stock else []), 3, 2.4, *([1.1] if span else [])]
         figure, axes = plt.subplots(
-            panels, 1, figsize=(10, 1.05 * sum(heights)), sharex=True, gridspec_kw={"height_ratios": heights}
+            len(heights), 1, figsize=(10, 1.05 * sum(heights)), sharex=True, gridspec_kw={"height_ratios": heights}
         )
-        _fates(axes[0], series["fates"], width)
-        _latency(axes[1], series["latency"], width)
+        names, ours = fate_names([*series["fates"], *stock]), axes[1:] if stock else axes
+        _fates(ours[0], series["fates"], names, width)
+        _legend_beside(ours[0])
+        _latency(ours[1], series["latency"], width)
         if span:
-            _span(axes[2], span)
+            _span(ours[2], span)
+        if stock:
+            _fates(axes[0], stock, names, width)
+            axes[0].set_title("stock Kafka, same faults: records of one producer")
+            for axis in ours:
+                axis.set_title(f"Rackspan: {axis.get_title('left')}")
         for axis in axes:
             _marks(axis, data)
         _mark_labels(axes[0], data)
@@ -127,8 +134,7 @@ def _fate(row: dict[str, Any]) -> str:
     return str(row["outcome"]) + (f" ({row['cause']})" if row["cause"] else "")
 
 
-def _fates(axis: Any, rows: Sequence[dict[str, Any]], width: float) -> None:
-    names = fate_names(rows)
+def _fates(axis: Any, rows: Sequence[dict[str, Any]], names: Sequence[str], width: float) -> None:
     size = max((r["bucket"] for r in rows), default=0) + 2
     x = [i * width for i in range(size)]
     bottom = [0.0] * size
@@ -148,7 +154,6 @@ def _fates(axis: Any, rows: Sequence[dict[str, Any]], width: float) -> None:
         if value > limit:  # the answers that had waited for the end of an outage
             axis.annotate(f"{value:,.0f}/s", (at, limit), (4, -10), textcoords="offset points", fontsize=9, color=INK)
     axis.set_ylim(0, limit)
-    _legend_beside(axis)
 
 
 def rate_limit(totals: Sequence[float]) -> float:

@@ -4,7 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from spark_analysis.report import timeline, words
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from spark_analysis.report import stock_comparison, timeline, words
 from spark_analysis.report.outage_raw import OutageRaw
 from spark_analysis.report.section import Section, summed
 
@@ -15,7 +18,7 @@ def section(raw: OutageRaw) -> Section:
     fates = summed(raw.fates, "records", "run", "bucket", "outcome", "cause")
     outcomes = summed(raw.fates, "records", "run", "producer", "outcome", "cause")
     segments = _segments(raw)
-    data = {
+    data: dict[str, Any] = {
         "summary": words.outage_summary(segments),
         "seconds": timeline.seconds(raw.period.end_ns, origin),
         "bucket_s": raw.period.bucket_s,
@@ -31,7 +34,20 @@ def section(raw: OutageRaw) -> Section:
             "span": [{"at_s": float(r["second"]), "least": r["least"], "most": r["most"]} for r in raw.racks],
         },
     }
+    if names := stock_comparison.note(raw.events):
+        data["stock"] = stock_comparison.faults(segments, raw.waits, names)
+        data["summary"] += f" {stock_comparison.summary(data['stock'])}"
+        data["series"] |= _by_cluster(raw.fates, names["producer"])
     return Section(data, {"fates": fates, "latency_over_time": raw.over_time, "outcomes": outcomes})
+
+
+def _by_cluster(fates: pa.Table, stock_producer: str) -> dict[str, list[dict[str, Any]]]:
+    """The series of outcomes without the stock producer, and of that producer alone."""
+    on_stock = pc.field("producer") == stock_producer
+    return {
+        name: summed(fates.filter(chosen), "records", "bucket", "outcome", "cause").to_pylist()
+        for name, chosen in (("fates", ~on_stock), ("stock", on_stock))
+    }
 
 
 def _without_acks(raw: OutageRaw) -> list[str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
@@ -43,6 +43,7 @@ def period(events: list[dict[str, Any]], first_ns: int, last_ns: int) -> Period:
 class OutageRaw:
     """Of one run. fates, over_time, silences and answers are the tables and rows of transforms/outage.py, racks the
     least and greatest number of racks in the in-sync sets by second, durability is that part of the document.
+    In a run with stock Kafka, over_time and answers leave out the stock producer, and waits has the rows of both.
     """
 
     manifest: dict[str, Any]
@@ -55,6 +56,7 @@ class OutageRaw:
     answers: list[dict[str, Any]]
     racks: list[dict[str, Any]]
     durability: dict[str, Any]
+    waits: list[dict[str, Any]] = field(default_factory=list)
 
     @property
     def id(self) -> str:
@@ -69,7 +71,8 @@ class OutageRaw:
     @property
     def facts(self) -> dict[str, Any]:
         """All but the tables, as JSON has it."""
-        return {"page": OUTAGE, **{name: getattr(self, name) for name in _FACTS}}
+        compared = {"waits": self.waits} if self.waits else {}
+        return {"page": OUTAGE, **{name: getattr(self, name) for name in _FACTS}, **compared}
 
     @property
     def tables(self) -> dict[str, pa.Table]:
@@ -79,4 +82,5 @@ class OutageRaw:
 
 def of_files(facts: Mapping[str, Any], tables: Mapping[str, pa.Table]) -> OutageRaw:
     """The same from what files keep of it."""
-    return OutageRaw(**{name: facts[name] for name in _FACTS}, **{name: tables[name] for name in _TABLES})
+    kept = {name: facts[name] for name in _FACTS} | {name: tables[name] for name in _TABLES}
+    return OutageRaw(**kept, waits=facts.get("waits", []))

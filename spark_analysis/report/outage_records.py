@@ -13,7 +13,7 @@ from pyspark.sql import functions as F
 
 from spark_analysis.input.clocks import producer_clocks
 from spark_analysis.input.ingest import Run
-from spark_analysis.report import times
+from spark_analysis.report import stock_comparison, times
 from spark_analysis.report.collected import collected, rows
 from spark_analysis.report.durability import durability
 from spark_analysis.report.outage_raw import OutageRaw, period
@@ -34,13 +34,17 @@ def raw_of(run: Run, manifest: dict[str, Any]) -> tuple[OutageRaw, Mapping[str, 
     topics = sorted({topic for p in producers for topic in p["topics"]})
     drawn = period(run.events, first_ns, last_ns)
     order = ("producer", "bucket", "outcome", "cause")
+    marks = [int(m["t_ns"]) for m in drawn.line.marks]
+    stock = stock_comparison.note(run.events)
+    own_acks = run.acks.where(F.col("producer") != stock["producer"]) if stock else run.acks
     # A query is planned in the thread that asks for it, and a small one takes longer to plan than to run.
     with ThreadPoolExecutor(1) as beside:
         read_back = beside.submit(durability, run, topics)
         fates = collected(outage.fates(run.acks, drawn.origin_ns, drawn.bucket_ns), *order)
-        over_time = collected(outage.latency_over_time(run.acks, drawn.origin_ns, drawn.bucket_ns), "bucket")
+        over_time = collected(outage.latency_over_time(own_acks, drawn.origin_ns, drawn.bucket_ns), "bucket")
         silences = collected(outage.longest_silence(run.acks), "producer").to_pylist()
-        answers = rows(outage.answers_between(run.acks, [int(m["t_ns"]) for m in drawn.line.marks]))
+        answers = rows(outage.answers_between(own_acks, marks))
+        waits = collected(outage.longest_waits(run.acks, marks), "producer", "mark").to_pylist() if stock else []
         racks = _racks(run, topics, drawn.origin_ns)
     kept, tables = read_back.result()
     raw = OutageRaw(
@@ -54,6 +58,7 @@ def raw_of(run: Run, manifest: dict[str, Any]) -> tuple[OutageRaw, Mapping[str, 
         answers=answers,
         racks=racks,
         durability=kept,
+        waits=waits,
     )
     return raw, tables
 

@@ -32,16 +32,22 @@ _STRIP = "drag here to zoom; double-click to reset"
 def outage(data: dict[str, Any], name: str) -> Spec:
     """The panels of `charts.outage`, with a strip of all acknowledgements below."""
     series, width = data["series"], data["bucket_s"]
-    names = charts.fate_names(series["fates"])
+    stock = series.get("stock", [])
+    names = charts.fate_names([*series["fates"], *stock])
     records = _records(series["fates"], names, width)
     end = max([data["seconds"], width, *(row["end_s"] for row in records)])
     around = [_ends(end), _windows(data["windows"]), _marks(data["segments"])]
+    ours, latency = ("Rackspan: ", "write latency") if stock else ("", "latency of acknowledged records")
     panels = [
-        _panel(150, "records/s, by outcome", [*around, _bars(records, names)]),
-        _panel(120, "latency of acknowledged records, ms", [*around, *_latency(series, width)]),
+        _panel(150, f"{ours}records/s, by outcome", [*around, _bars(records, names)]),
+        _panel(120, f"{ours}{latency}, ms", [*around, *_latency(series, width)]),
     ]
+    if stock:
+        bars = _bars(_records(stock, names, width), names)
+        bars["encoding"]["color"]["legend"] = None  # the next panel has it
+        panels.insert(0, _panel(70, "stock Kafka, same faults: records/s", [*around, bars]))
     if span := charts.span_within(series["span"], end):
-        panels.append(_panel(60, "fewest racks in any partition's ISR", [*around, _span(span, end)]))
+        panels.append(_panel(60, f"{ours}fewest racks in any partition's ISR", [*around, _span(span, end)]))
     if events := charts.event_rows(data):
         panels.insert(0, _events(events, end))
     good = [row for row in records if row["outcome"] == legend("OK")]

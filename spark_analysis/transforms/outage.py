@@ -9,6 +9,8 @@ from pyspark.sql import functions as F
 
 from spark_analysis.transforms.latency import acknowledged, is_acknowledged, outcome
 
+_FAULT_DELAY_NS = 500_000_000
+
 
 def bucket(column: str, origin_ns: int, width_ns: int) -> Column:
     """Number of the time bucket since the origin."""
@@ -73,6 +75,27 @@ def longest_silence(acks: DataFrame) -> DataFrame:
             F.max_by("at_ns", "silence_ns").alias("to_ns"),
         )
         .select("run", "producer", "silence_ns", "from_ns", "to_ns")
+    )
+
+
+def longest_waits(acks: DataFrame, marks_ns: Sequence[int]) -> DataFrame:
+    """Per producer and mark (its number; ascending times): the records that were both due and acknowledged between that
+    mark and the next, and their longest latency.
+
+    `records` leaves out those just after the mark, because a fault takes effect a little later than its event.
+    """
+
+    def mark(time: Column) -> Column:
+        return F.size(F.filter(F.array(*[F.lit(t) for t in marks_ns]), lambda at: at <= time)) - 1
+
+    due, done = F.col("due_ns"), F.col("done_ns")
+    return (
+        acks.where(is_acknowledged() & (mark(due) == mark(done)))
+        .groupBy("producer", mark(due).alias("mark"))
+        .agg(
+            F.count_if(mark(done) == mark(done - _FAULT_DELAY_NS)).alias("records"),
+            F.max(done - due).alias("longest_ns"),
+        )
     )
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from harness.benchmark import outage
 from harness.benchmark.cpu_usage import CpuTicks
-from harness.cli.run import comparisons, on_jvm
+from harness.cli.run import comparisons, on_jvm, shortened
 from harness.spec.cluster_spec import ClusterSpec, parse
 from harness.spec.replica_assignment import assignment
 from harness.spec.topology import plan
@@ -38,6 +38,14 @@ def test_only_the_quick_jvm_has_a_shorter_warm_up_in_the_main_job() -> None:
     assert on_jvm(far, "full") == far
     assert quick.cluster.jvm == "quick" and 0 < quick.blocks.warmup_in_turns < far.blocks.warmup_in_turns
     assert on_jvm(far.changed(rounds=None, seconds=None, warmup=2), "quick").blocks.warmup_in_turns == 0
+
+
+def test_the_main_job_is_shorter_but_has_the_records_for_its_quantiles() -> None:
+    far, _, one_producer = shortened()
+    assert far.blocks.seconds < comparisons()[0].blocks.seconds
+    assert far.blocks.rounds * far.blocks.seconds * far.load.rate > 10_000, "a p99 needs them"
+    assert one_producer.blocks.rounds * one_producer.blocks.seconds * one_producer.load.rate > 200, "a p50 needs them"
+    assert all(w.blocks.rounds >= 6 and w.blocks.spare <= 2 for w in shortened())
 
 
 @pytest.mark.parametrize("sampled", [0, 200])
