@@ -39,8 +39,9 @@ from harness.network.netns_support import attempt
 
 NO_NETWORKS = "RACKSPAN_NO_NETWORKS"  # environment variable of ducktape: why tests that need networks are skipped
 CLUSTER = "harness.ducktape_support.rack_cluster.RackCluster"
-_ENDED = re.compile(r"RunnerClient: (\S+\.\w+\.\w+\S*): (PASS|FAIL|FLAKY|IGNORE)")
-_BEGUN = re.compile(r"RunnerClient: (\S+\.\w+\.\w+\S*): Setting up")
+# ducktape prefixes these lines with the name of its runner class, which ducktape_main replaces.
+_ENDED = re.compile(r"\]: \w+: (\S+\.\w+\.\w+\S*): (PASS|FAIL|FLAKY|IGNORE)")
+_BEGUN = re.compile(r"\]: \w+: (\S+\.\w+\.\w+\S*): Setting up")
 _PREFIX = re.compile(r"^system_tests\.")
 _ATTEMPT = re.compile(r"runs? [\d, ]+ summary:")  # heads what ducktape reports of a test that was tried again
 

@@ -24,6 +24,7 @@ from harness.backends.local import LocalHost
 from harness.common.errors import Exit, RackspanError
 from harness.common.paths import project_root
 from harness.common.process_tree import children
+from harness.common.progress import Progress
 from harness.common.wait import wait_for
 from harness.ducktape_support.host_account import HostAccount
 from harness.ducktape_support.rack_cluster import RackCluster, nodes_by_type
@@ -211,6 +212,18 @@ def test_a_second_attempt_is_reported_apart(suite_folder: Path, tmp_path: Path) 
     assert lines[0].startswith("FLAKY ") and "test_passes_the_second_time" in lines[0]
     assert lines[1] == "  TimeoutError('no mark yet')"
     assert lines[-1].startswith("1 passed, 0 failed, 1 of them at the second attempt; ")
+
+
+def test_a_session_reports_each_test_when_it_ends(suite_folder: Path, tmp_path: Path) -> None:
+    notes: list[str] = []
+
+    class Notes(Progress):
+        def note(self, text: str) -> None:
+            notes.append(text)
+
+    (suite_folder / "lucky_test.py").write_text(SECOND_TIME_LUCKY)
+    run_suite([suite_folder], tmp_path, progress=Notes(), attempts=2)
+    assert [note.split()[0] for note in notes if "test_passes_the_second_time" in note] == ["fail", "flaky"]
 
 
 WAITS_AT_FIRST = """
