@@ -122,6 +122,7 @@ class RackTest(Test):  # type: ignore[misc]  # ducktape has no types
     def produce(self, kafka: KafkaRacks, name: str, topic: str, records: int = 20, **settings: Any) -> Acks:
         """Sends a number of records, one a batch, and returns their results."""
         rate = settings.pop("rate", 100)
+        settings.setdefault("close_seconds", 40)  # a busy machine needs more than the client's 10 s for 100 requests
         alone = {"batch.size": "0"} | settings.pop("properties", {})
         service = self.producer(kafka, name, topic, rate=rate, duration=records / rate, properties=alone, **settings)
         return service.finish()
