@@ -47,6 +47,8 @@ final class Actions {
             case HALF_METADATA -> half(broker, choice);
             case HEARTBEAT -> heartbeat(broker);
             case TIME -> time(choice);
+            case STALL -> target(replica) == null ? null : new Stalling(world, target(replica)).stall(broker.id, choice);
+            case WATCH -> watch(choice);
             case CHECK_ISR -> checkIsr(replica);
             case FLUSH -> flush(replica);
             case PREFERRED -> ifChanged(() -> world.controller.electPreferredLeader(set.index), "preferred leader election");
@@ -165,6 +167,13 @@ final class Actions {
     private String time(int choice) {
         world.time.sleep(1_000 + choice % 8_000);
         return 1_000 + choice % 8_000 + " ms pass";
+    }
+
+    private String watch(int choice) {
+        int rounds = 0;
+        while (rounds < List.of(1, 3, 8, 24, 90).get(choice % 5) && WatchRounds.run(world))
+            rounds++;
+        return rounds == 0 ? null : "leaders watch their followers for " + rounds + " rounds";
     }
 
     private String checkIsr(HostedReplica replica) {

@@ -32,6 +32,8 @@ final class Broker {
     String rack;
     /** Its distribution does not know rackspan.version. */
     boolean stock;
+    /** True during a round of its {@link WatchRounds}. */
+    boolean isInRound;
 
     private final World world;
     private int process = 0;
@@ -43,6 +45,7 @@ final class Broker {
     private MetadataLog.Update half;
     private KRaftMetadataCache cache;
     private DefaultAlterPartitionManager alterPartitions;
+    private WatchRounds rounds;
     private Settings settings = new Settings(1, 1);
 
     Broker(World world, int id, String rack, boolean stock) {
@@ -112,6 +115,10 @@ final class Broker {
         return alterPartitions;
     }
 
+    WatchRounds rounds() {
+        return rounds;
+    }
+
     /** The epoch of a broker's registration, as this one knows it. */
     long registeredEpoch(int other) {
         return cache.registeredEpoch(other);
@@ -137,6 +144,7 @@ final class Broker {
         shuttingDown = false;
         epoch = registered;
         directory.started(epoch);
+        rounds = new WatchRounds(world);
         cache = Knockout.cache(world, this);
         alterPartitions = new DefaultAlterPartitionManager(new ControllerChannel(world, this), Inline.SCHEDULER, world.time, id, () -> epoch);
         image = MetadataImage.EMPTY;
@@ -244,6 +252,7 @@ final class Broker {
         for (HostedReplica replica : replicas) {
             if (replica.partition() != null && changed && !world.isBroken(Rule.CHANGES_WAKE))
                 replica.partition().maybeReevaluateRackSpan();
+            replica.removals.note();
             replica.writes.moveHighWatermark();
         }
     }

@@ -127,13 +127,18 @@ final class Guarantee {
         return new Terms(required(leader), racks == 1 ? 1 : Math.min(racks, span(leader, leader.original())), promisedRacks(leader) > 1);
     }
 
+    /** True if these replicas meet the minimums that are in force for a leader. */
+    boolean suffices(HostedReplica leader, Collection<Integer> replicas) {
+        return replicas.size() >= required(leader) && span(leader, replicas) >= racks(leader);
+    }
+
     /** A write was appended. */
     void appended(HostedReplica leader, int acks) {
         if (acks == 1)
             return;
         Collection<Integer> isr = leader.partition().partitionState().isr();
         Settings settings = leader.broker.settings();
-        if (isr.size() < required(leader) || span(leader, isr) < racks(leader))
+        if (!suffices(leader, isr) && !suffices(leader, leader.removals.withAwaited()))
             violated(Violation.Kind.APPENDED_UNDER_MINIMUM, "broker " + leader.id + " appended with ISR " + isr + " and " + settings);
     }
 
@@ -180,7 +185,7 @@ final class Guarantee {
         return text == null ? null : degrades.computeIfAbsent(text, Degrade::of);
     }
 
-    private int promisedRacks(MetadataImage image) {
+    int promisedRacks(MetadataImage image) {
         Degrade degrade = degrade(image);
         if (degrade == null)
             return Settings.of(image).minRacks();
@@ -292,6 +297,8 @@ final class Guarantee {
                 if (world.controller.registration(id).fenced())
                     violated(Violation.Kind.NOT_ANSWERED, leader.writes.waiting() + " on broker " + leader.id + " wait for broker " + id +
                         ", whose session has expired");
+        if (leader.removals.mayDeferWrites())
+            return;
         // The end of a degrade by the leader's clock is no event that wakes a request
         boolean fewRacks = span(leader, isr) < leader.broker.settings().minRacks();
         for (Writes.Waiting request : leader.writes.waiting())

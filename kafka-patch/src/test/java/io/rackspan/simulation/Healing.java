@@ -11,6 +11,9 @@ final class Healing {
     /** Heartbeats of each broker that a recovery may take: to be unfenced, to assign its directory, and to report. */
     private static final int HEARTBEATS = 3;
 
+    /** A round in which a follower that was removed early serves its backoff of up to 40 s. */
+    private static final long BACKOFF_STEP_MS = 2_500;
+
     private Healing() { }
 
     /** Repairs, and waits for no longer than a healthy cluster takes. Returns true if the cluster is complete. */
@@ -34,13 +37,15 @@ final class Healing {
                     replica.fetcher.fetch(1);
                     world.check();
                 }
+            WatchRounds.run(world);
             if (world.isComplete()) {
                 world.noteComplete();
                 return true;
             }
             if (round % HEARTBEATS == HEARTBEATS - 1 && world.sets.stream().anyMatch(set -> set.registration().leader < 0))
                 settle(world);
-            world.time.sleep(500);
+            boolean isBackingOff = world.sets.stream().anyMatch(set -> set.hosted.stream().anyMatch(replica -> replica.removals.hasRemoved()));
+            world.time.sleep(isBackingOff ? BACKOFF_STEP_MS : 500);
             world.expire();
         }
         return false;
@@ -103,6 +108,7 @@ final class Healing {
         heal(world);
         set.guarantee.checkSettledLedger();
         Draining.check(world, set);
+        Stalling.check(world, set);
         for (HostedReplica replica : set.hosted)
             if (!replica.writes.waiting().isEmpty() || replica.endOffsets.isWaiting())
                 throw new Violation(Violation.Kind.NOT_ANSWERED, "after all has healed: " + (replica.endOffsets.isWaiting() ? "ListOffsets" : replica.writes.waiting()));

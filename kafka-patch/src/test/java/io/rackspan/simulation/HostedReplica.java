@@ -22,6 +22,7 @@ final class HostedReplica {
     final Fetcher fetcher;
     final Writes writes;
     final EndOffsets endOffsets;
+    final EarlyRemovals removals;
 
     private final World world;
     private final OffsetCheckpoints checkpoints = (folder, name) -> Optional.of(disk.checkpoint);
@@ -35,6 +36,7 @@ final class HostedReplica {
         this.fetcher = new Fetcher(world, this);
         this.writes = new Writes(world, this);
         this.endOffsets = new EndOffsets(world, this);
+        this.removals = new EarlyRemovals(world, this);
     }
 
     /** The partition; null if the broker is down, is no replica, or has it on a disk that has failed. */

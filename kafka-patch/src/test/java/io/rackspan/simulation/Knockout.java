@@ -26,20 +26,29 @@ final class Knockout {
     /** The metadata cache of a broker that lacks rules. */
     private static final class Cache extends KRaftMetadataCache {
 
+        private final World world;
+        private final Broker owner;
         private final boolean stock;
         private final boolean knowsAll;
         private final UnaryOperator<BrokerRacks> change;
 
-        private Cache(int broker, boolean stock, boolean knowsAll, UnaryOperator<BrokerRacks> change) {
-            super(broker, () -> KRaftVersion.LATEST_PRODUCTION);
-            this.stock = stock;
+        private Cache(World world, Broker broker, boolean knowsAll, UnaryOperator<BrokerRacks> change) {
+            super(broker.id, () -> KRaftVersion.LATEST_PRODUCTION);
+            this.world = world;
+            this.owner = broker;
+            this.stock = broker.stock;
             this.knowsAll = knowsAll;
             this.change = change;
         }
 
         @Override
         public BrokerRacks brokerRacks() {
-            return change.apply(super.brokerRacks());
+            return EarlyRemovalKnockout.racks(world, owner, change.apply(super.brokerRacks()));
+        }
+
+        @Override
+        public boolean isBrokerFenced(int broker) {
+            return super.isBrokerFenced(broker) || EarlyRemovalKnockout.bars(world, owner, broker);
         }
 
         @Override
@@ -77,7 +86,7 @@ final class Knockout {
                 first[0] = racks;
             return first[0];
         };
-        return new Cache(broker.id, broker.stock, world.isBroken(Rule.FOLLOWER_REGISTRATION), change);
+        return new Cache(world, broker, world.isBroken(Rule.FOLLOWER_REGISTRATION), change);
     }
 
     /** The leader takes an epoch for the one after its own. */

@@ -11,7 +11,9 @@ import io.rackspan.metadata.EligibleSpan;
 import io.rackspan.protocol.Electable;
 
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** One partition across the cluster: what each broker has of it, and what was promised about it. */
 final class ReplicaSet {
@@ -22,6 +24,8 @@ final class ReplicaSet {
     final List<HostedReplica> hosted = new ArrayList<>();
     final FaultBudget budget;
     final Promises promises;
+    /** The replicas that a leader has removed early, and that have not been in the ISR since. */
+    final Set<Integer> removedEarly = new HashSet<>();
     final Guarantee guarantee;
     final Availability availability;
 

@@ -77,6 +77,17 @@ enum Rule {
     // of early fencing and isolated leaders
     SUCCESSOR_COMPLETE("a leader is replaced early only by a replica that is known to be complete"),
 
+    // of early ISR removal
+    EARLY_NUMBER("a follower is removed early only if enough replicas have the append"),
+    EARLY_SPAN("a follower is removed early only if enough racks have the append"),
+    EARLY_SLOW_LEADER("the threshold of early removal starts when the other replicas have the append"),
+    EARLY_PAUSED_LEADER("a pause of the leader does not count against its followers"),
+    EARLY_NOT_AWAITED("the high watermark does not wait for a follower that was removed early"),
+    EARLY_BACKOFF("a follower that was removed early keeps up for a while before it rejoins"),
+    EARLY_RETURN("a follower that was removed early rejoins as soon as the ISR needs it"),
+    EARLY_DEFERRED("writes wait while the ISR is insufficient only because of early removal"),
+    EARLY_INHERITED("a new leader lets writes wait for followers that its predecessor removed early"),
+
     // of the level
     STOCK_REFUSED("a broker that does not know the level cannot register"),
     RAISE_REFUSED("the level cannot be raised while brokers are registered that do not know it"),
@@ -91,7 +102,7 @@ enum Rule {
         CANCELLED_SPAN, ALTER_LEADER_EPOCH, ALTER_PARTITION_EPOCH, REFUSED_COPIES, ALTER_BROKER_EPOCH, QUORUM_PROPOSED,
         QUORUM_EMPTYING, HIGH_WATERMARK_MEMBERS, MEMBER_ACKNOWLEDGED, MEMBER_EPOCH_START, EMPTIED_DRAINED,
         PLANNED_MEMBERS, REASSIGNED_MEMBERS, SETS_REFUSED, ABANDONED_LOGS, REPORT_LEADER_EPOCH, LEDGER_TRUNCATED,
-        HIGH_WATERMARK_ELIGIBLE, RAISE_REFUSED, STATIC_IMPORTED, RACK_REQUIRED, RACKS_CHECKED);
+        HIGH_WATERMARK_ELIGIBLE, RAISE_REFUSED, STATIC_IMPORTED, RACK_REQUIRED, RACKS_CHECKED, EARLY_NUMBER);
 
     final String text;
 

@@ -11,12 +11,14 @@ import org.apache.kafka.server.partition.AlterPartitionListener;
 import org.apache.kafka.storage.internals.checkpoint.OffsetCheckpoints;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
+import io.rackspan.cluster.StallWatch;
+
 /** The real partition, with its log in memory. */
 final class SimulatedPartition extends Partition {
 
     static final long LAG_MS = 10_000;
 
-    private static final AlterPartitionListener NO_METRICS = new AlterPartitionListener() {
+    private record Listener(StallWatch stallWatch) implements AlterPartitionListener, StallWatch.Provider {
         @Override
         public void markIsrExpand() { }
 
@@ -25,7 +27,7 @@ final class SimulatedPartition extends Partition {
 
         @Override
         public void markFailed() { }
-    };
+    }
 
     /** Waiting requests are the broker's, not in purgatories. */
     private static final class Operations extends DelayedOperations {
@@ -57,8 +59,9 @@ final class SimulatedPartition extends Partition {
     private final Uuid id;
 
     SimulatedPartition(World world, HostedReplica replica, Runnable checkWaiting) {
-        super(replica.set.name, LAG_MS, replica.id, replica.broker::epoch, world.time, NO_METRICS, new Operations(replica.set.name, checkWaiting),
-            replica.broker.cache(), null, replica.broker.alterPartitions(), scala.Option.apply(world.controller.topicId()));
+        super(replica.set.name, LAG_MS, replica.id, replica.broker::epoch, world.time, new Listener(replica.broker.rounds().watch),
+            new Operations(replica.set.name, checkWaiting), replica.broker.cache(), null, replica.broker.alterPartitions(),
+            scala.Option.apply(world.controller.topicId()));
         this.replica = replica;
         this.id = world.controller.topicId();
     }

@@ -28,13 +28,21 @@ record Step(Kind kind, int broker, int choice, int partition) {
         HALF_METADATA(6, Peril.HALF_PUBLISHED), PRODUCE_PREEMPTED(3, Peril.PREEMPTED), RESUME(6, Peril.PREEMPTED),
         LIST_OFFSETS(5, null), SEND_HEARTBEAT(3, null), ASSIGN_DIRECTORIES(4, null), SETTLE(3, null), BALANCE(1, null),
         RACK_KILL(2, Peril.CRASH), NEW_DISK(2, Peril.NEW_DISK), FAILOVER(1, Peril.FAILOVER), UNCLEAN_ELECTION(2, Peril.UNCLEAN_ELECTION),
-        DEFAULT_RACKS(1, Peril.SETTINGS), EXPIRE(3, Peril.DEGRADE);
+        DEFAULT_RACKS(1, Peril.SETTINGS), EXPIRE(3, Peril.DEGRADE),
+        STALL(8, null, 3), WATCH(6, null, 3);
 
         final int weight;
         /** The peril that the step belongs to; null if it is of every day. */
         final Peril peril;
+        /** The step is drawn only for clusters that start at this level or a higher one. */
+        final int level;
 
         Kind(int weight, Peril peril) {
+            this(weight, peril, 0);
+        }
+
+        Kind(int weight, Peril peril, int level) {
+            this.level = level;
             this.weight = weight;
             this.peril = peril;
         }

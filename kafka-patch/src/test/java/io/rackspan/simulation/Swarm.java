@@ -38,6 +38,8 @@ final class Swarm {
         this.brokers = setup.brokers();
         this.perils = perils;
         for (Kind kind : Kind.values()) {
+            if (kind.level > setup.level())
+                continue;
             int weight = kind.weight * FREQUENCY[random.nextInt(FREQUENCY.length)];
             if (kind.peril == null || perils.contains(kind.peril))
                 for (int i = 0; i < weight; i++)

@@ -8,7 +8,7 @@ final class Violation extends RuntimeException {
 
     /** The kinds of violations, so that a shortened history fails for the same reason. */
     enum Kind { LOST, READ_THEN_LOST, ACKNOWLEDGED_UNDER_MINIMUM, APPENDED_UNDER_MINIMUM, HIGH_WATERMARK_FELL, NOT_ANSWERED, NOT_WRITABLE, NOT_READABLE, NOT_IN_FORCE, NOT_IN_LEDGER, LEDGER_UNSETTLED, NOT_ELECTABLE,
-        TOO_FEW_COPIES, NO_LEADER, NOT_ELECTED, STALE_END_OFFSET, NOT_MARKED_TRUNCATED, FAILED }
+        TOO_FEW_COPIES, NO_LEADER, NOT_ELECTED, STALE_END_OFFSET, NOT_MARKED_TRUNCATED, REMOVED_WRONGLY, REJECTED_AFTER_REMOVAL, REJOINED_AT_ONCE, FAILED }
 
     final Kind kind;
     /** The terms of the record that is lost; null for other violations. */

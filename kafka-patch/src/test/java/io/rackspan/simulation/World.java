@@ -90,6 +90,7 @@ final class World {
     /** Checks all that can be checked at any time. */
     void check() {
         brokers.forEach(this::checkSettings);
+        sets.forEach(set -> set.hosted.forEach(replica -> replica.removals.note()));
         sets.forEach(set -> set.guarantee.check());
         if (found != null)
             throw found;

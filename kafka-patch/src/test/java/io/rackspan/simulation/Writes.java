@@ -72,6 +72,8 @@ final class Writes {
             return "not a replica";
         if (acks == QUORUM && Settings.level(replica.broker.image()) == 0)
             return Errors.INVALID_REQUIRED_ACKS.name();
+        if (acks != 1 && world.isBroken(Rule.EARLY_DEFERRED) && partition.rackGates().isUnder())
+            return rejected(Errors.NOT_ENOUGH_RACKS);
         AckQuorum.Waiter waiter = acks == QUORUM ? partition.ackQuorum().await() : null;
         try {
             LogAppendInfo info = partition.appendRecordsToLeader(MemoryLog.records(record), AppendOrigin.CLIENT,
@@ -88,8 +90,13 @@ final class Writes {
         } catch (ApiException e) {
             if (waiter != null)
                 waiter.release();
-            return Errors.forException(e).name();
+            return rejected(Errors.forException(e));
         }
+    }
+
+    private String rejected(Errors error) {
+        replica.removals.answered(error);
+        return error.name();
     }
 
     /** Preempted threads continue. Returns false if there are none. */
@@ -121,6 +128,7 @@ final class Writes {
         if (request.waiter != null)
             request.waiter.release();
         world.say(() -> "    record " + request.record + " is answered: " + error);
+        replica.removals.answered(error);
         if (error != Errors.NONE)
             return;
         if (request.acks == QUORUM)

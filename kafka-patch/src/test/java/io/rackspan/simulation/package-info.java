@@ -12,7 +12,7 @@
  * a controller that takes over loads a snapshot); the log's files (MemoryLog on a Disk, with the rules of UnifiedLog for offsets, epochs and the high watermark;
  * what was not flushed may be torn off); the part of ReplicaManager and BrokerMetadataPublisher that applies metadata (Broker); fetcher
  * threads (Fetcher); waiting produce and ListOffsets requests (Writes, EndOffsets); the sending of log reports (Reports) and the
- * proof that a disk is intact (LogDirectory); the reports of witnesses (Verdicts); the network (Network); consumers, which read all that a leader lets them. There is
+ * timer of early removal, which runs only in some steps (WatchRounds); the proof that a disk is intact (LogDirectory); the reports of witnesses (Verdicts); the network (Network); consumers, which read all that a leader lets them. There is
  * one topic of one or two partitions (ReplicaSet), whose brokers each have one disk for it. Coordinators, transactions, retention, and time that a broker's
  * request takes are not there, but for requests whose thread is preempted between append and wait.
  *
