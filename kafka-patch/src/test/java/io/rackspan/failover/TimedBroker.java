@@ -14,6 +14,7 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 import io.rackspan.common.FailoverSettings;
 import io.rackspan.contact.ContactReporter;
 import io.rackspan.contact.PeerContacts;
+import io.rackspan.metadata.RackRules;
 
 import java.util.HashMap;
 import java.util.List;
@@ -64,6 +65,10 @@ final class TimedBroker implements AutoCloseable {
             image = delta.apply(new MetadataProvenance(position, 1, 0, true));
             reporter.onMetadataUpdate(delta, image, null);
         }
+    }
+
+    RackRules rules() {
+        return RackRules.NONE.updated(image.features(), image.configs());
     }
 
     BrokerHeartbeatRequestData heartbeat() {

@@ -33,12 +33,16 @@ final class EarlyFailover {
     private record Term(BrokerHeartbeatManager heartbeats, Witnesses witnesses, SilentBrokers silent,
                         IsolatedLeaders isolated) { }
 
+    /** In a large cluster, many heartbeats report the same silence. Looks in vain get a fifth of the thread's time. */
+    private static final int REST_FACTOR = 4;
+
     private final Managers managers;
     private final FailoverSettings settings;
     private final FailoverMetrics metrics;
     private final Time time;
     private final Submit submit;
     private Term term;
+    private long restUntilMs = Long.MIN_VALUE;
 
     EarlyFailover(Managers managers, FailoverSettings settings, FailoverMetrics metrics, Time time, Submit submit) {
         this.managers = managers;
@@ -58,17 +62,22 @@ final class EarlyFailover {
     }
 
     private ControllerResult<Void> step() {
-        if (!RackspanVersion.hasEarlyFailover(managers.features.rackspanLevel())) {
+        long nowMs = time.hiResClockMs();
+        if (nowMs < restUntilMs || !RackspanVersion.hasEarlyFailover(managers.features.rackspanLevel())) {
             return ControllerResult.of(List.of(), null);
         }
         Term now = term();
-        long nowMs = time.hiResClockMs();
         Reachability view = now.witnesses.observe(managers.brokers.brokerRegistrations().values(), settings, nowMs);
         List<ApiMessageAndVersion> records = now.silent.step(view, nowMs);
         if (records.isEmpty()) {
-            return ControllerResult.of(now.isolated.step(view, nowMs), null);
+            records = now.isolated.step(view, nowMs);
         }
-        submit.accept(this::step);
+        if (records.isEmpty()) {
+            long endMs = time.hiResClockMs();
+            restUntilMs = endMs + REST_FACTOR * (endMs - nowMs);
+        } else {
+            submit.accept(this::step);
+        }
         return ControllerResult.of(records, null);
     }
 
