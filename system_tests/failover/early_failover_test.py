@@ -14,7 +14,7 @@ from harness.faults.process import nodes_down
 from harness.hosts.host import Output
 from harness.recording.metrics import scrape, total
 from system_tests.lib import acks, expect
-from system_tests.lib.base import RackTest
+from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.electable_set import is_led
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import SECONDS, TWO_RACKS
@@ -62,7 +62,7 @@ class EarlyFailover(RackTest):
     @needs_networks
     def test_without_the_handover_the_tools_lead_to_the_cure(self) -> None:
         """The leaders stay and reject writes, until the operator stops their rack."""
-        off = {**SETTINGS, "leader.isolation.handover.enable": False, "replica.lag.time.max.ms": 8000}
+        off = {**PATIENT, "leader.isolation.handover.enable": False}
         spec = self.spec(RACKS, backend="netns", settings=off)
         with (
             self.racks(spec, [expect.OVERTAKEN, expect.REPLICAS_REFUSED], shared=False) as kafka,

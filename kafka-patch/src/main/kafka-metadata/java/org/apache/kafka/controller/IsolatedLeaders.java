@@ -64,7 +64,8 @@ final class IsolatedLeaders {
         PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
         List<Integer> replicas = Replicas.toList(partition.replicas);
         List<Integer> alive = replicas.stream().filter(replica -> rules.isAlive(partition, replica)).toList();
-        for (Isolation.Successor next : isolation.successors(view, partition.leader, alive, minimums(topic, partition))) {
+        Predicate<List<Integer>> meetsMinimums = minimums(topic, partition);
+        for (Isolation.Successor next : isolation.successors(view, partition.leader, alive, meetsMinimums)) {
             List<Integer> leaving = replicas.stream().filter(replica -> !next.reached().contains(replica)).toList();
             Optional<ApiMessageAndVersion> change = moves.move(id, leaving, replica -> replica == next.broker());
             if (change.isPresent()) {
