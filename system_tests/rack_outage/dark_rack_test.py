@@ -56,7 +56,7 @@ class DarkRack(RackTest):
                 self.topics(kafka).create(topic, REPLICAS, cleanup_policy="compact" if topic in INTERNAL else "delete")
             idempotent = self.writer(kafka, "idempotent", TOPIC)
             plain = self.writer(kafka, "plain", TOPIC, {"enable.idempotence": "false"})
-            transactional = self.writer(kafka, "transactional", TRANSACTIONS, transaction_records=5)
+            transactional = self.writer(kafka, "transactional", TRANSACTIONS, rate=5, transaction_records=2)
             waiting_writer = self.writer(kafka, "check-off", TOPIC, CHECK_OFF)
             readers = [self.reader(kafka, name, {"group.protocol": name}) for name in ("classic", "consumer")]
             waiting_reader = self.reader(kafka, "check-off-reader", CHECK_OFF)
@@ -67,13 +67,14 @@ class DarkRack(RackTest):
 
             with dark_rack(kafka.kafka, "a", events=self.run):
                 dark_ns = time.time_ns()
-                for writer in (idempotent, plain, transactional):
+                for writer in (idempotent, plain):
                     acks.wait_acknowledged(writer, dark_ns, 40)
                 # Only the new leaders have the records at these offsets.
                 ends = [max(r["offset"] for r in idempotent.records().ok if r["partition"] == p) for p in (0, 1)]
                 for reader in readers:
                     self.wait_read_and_committed(reader, sum(ends))
-                wait_for("a transaction to commit", lambda: committed_since(transactional, dark_ns), 60)
+                # The first of them may have been in flight when the rack went dark.
+                wait_for("three transactions to commit", lambda: commits_since(transactional, dark_ns) >= 3, 60)
                 assert not waiting_writer.records().due(dark_ns).ok, "the producer without the check continued"
                 assert waiting_reader.last["consumed"] < sum(ends), "the consumer without the check continued"
                 sent, in_transactions = idempotent.end(), transactional.end()
@@ -92,7 +93,7 @@ class DarkRack(RackTest):
     ) -> LoadService:
         """Starts a producer whose requests do not time out."""
         patient = NO_TIMEOUTS | {"delivery.timeout.ms": LONG_MS, "max.block.ms": "60000"} | (properties or {})
-        return self.producer(kafka, name, topic, rate=20, close_seconds=40, properties=patient, **settings)
+        return self.producer(kafka, name, topic, close_seconds=40, properties=patient, **{"rate": 20, **settings})
 
     def reader(self, kafka: KafkaRacks, group: str, properties: dict[str, str]) -> ConsumeService:
         """Starts a consumer whose requests do not time out."""
@@ -108,7 +109,6 @@ class DarkRack(RackTest):
         reader.wait_totals(f"{group} to commit", lambda totals: totals["commits"] > commits + 1)
 
 
-def committed_since(producer: LoadService, since_ns: int) -> bool:
-    """True if a transaction committed whose first record was due after that time."""
-    first = min(r["seq"] for r in producer.records().due(since_ns).rows)
-    return any(line.get("outcome") == "COMMITTED" and line["first"] >= first for line in producer.process.lines)
+def commits_since(producer: LoadService, since_ns: int) -> int:
+    """The number of transactions that committed after that time."""
+    return sum(line.get("outcome") == "COMMITTED" and line["t_ns"] > since_ns for line in producer.process.lines)
