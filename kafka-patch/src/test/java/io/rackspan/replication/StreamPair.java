@@ -83,8 +83,13 @@ final class StreamPair implements LeaderStream.Watcher {
 
     /** The leader receives the oldest request. */
     void receive(boolean all) {
+        receive(all ? 1 : 0);
+    }
+
+    /** The same, with the share of the partitions that it confirms. */
+    void receive(double share) {
         FetchRequest request = requests.removeFirst();
-        leader.receive(request, StreamFields.Request.of(request.data()).sequence(), Map.of(TOPIC, "t"), all);
+        leader.receive(request, StreamFields.Request.of(request.data()).sequence(), Map.of(TOPIC, "t"), share);
     }
 
     /** The leader responds if it has reason to, and returns whether it did. */

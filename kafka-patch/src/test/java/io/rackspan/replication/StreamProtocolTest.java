@@ -111,6 +111,18 @@ final class StreamProtocolTest {
     }
 
     @Test
+    void idlePartitionsAreConfirmedInTurns() {
+        StreamPair pair = started(10, LARGE, LARGE);
+        pair.logs.partitions.forEach(log -> log.reads = 0);
+        for (int request = 1; request <= 16; request++) {
+            pair.request();
+            pair.receive(0.125);
+            assertEquals(request * 10 / 8, pair.logs.partitions.stream().mapToInt(log -> log.reads).sum());
+        }
+        pair.logs.partitions.forEach(log -> assertEquals(2, log.reads));
+    }
+
+    @Test
     void randomHistoriesLeaveNoGapAndConverge() {
         for (int seed = 0; seed < 500; seed++) {
             Random random = new Random(seed);

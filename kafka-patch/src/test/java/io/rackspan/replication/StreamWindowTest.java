@@ -13,7 +13,7 @@ final class StreamWindowTest {
     private static StreamWindow busy(long roundTripMs) {
         StreamWindow window = new StreamWindow(roundTripMs * MS, 500 * MS, 0);
         for (int now = 1; now <= 20; now++) {
-            window.responded(roundTripMs * MS, true, now * MS);
+            window.responded(roundTripMs * MS, 1, now * MS);
         }
         return window;
     }
@@ -34,12 +34,29 @@ final class StreamWindowTest {
     }
 
     @Test
+    void manyBusyPartitionsWidenTheGapUpToAQuarterOfTheRoundTrip() {
+        assertEquals(2 * MS, steadyGap(busy(20), 1));
+        assertEquals(2 * MS, steadyGap(busy(6), 5));
+        StreamWindow window = busy(20);
+        assertEquals(5 * MS, steadyGap(window, 5));
+        assertEquals(2 * MS, steadyGap(window, 1));
+    }
+
+    /** The gap after many responses, while that many partitions get records in each millisecond. */
+    private static long steadyGap(StreamWindow window, int partitionsPerMs) {
+        for (int response = 0; response < 100; response++) {
+            window.responded(window.roundTripNanos(), partitionsPerMs * window.gapNanos() / MS, 20 * MS);
+        }
+        return window.gapNanos();
+    }
+
+    @Test
     void theRoundTripIgnoresShortDelaysAndFollowsLastingOnes() {
         StreamWindow window = busy(20);
-        window.responded(300 * MS, true, 6000 * MS);
+        window.responded(300 * MS, 1, 6000 * MS);
         assertEquals(20 * MS, window.roundTripNanos());
-        window.responded(80 * MS, true, 7000 * MS);
-        window.responded(90 * MS, true, 12_000 * MS);
+        window.responded(80 * MS, 1, 7000 * MS);
+        window.responded(90 * MS, 1, 12_000 * MS);
         assertEquals(80 * MS, window.roundTripNanos());
     }
 }

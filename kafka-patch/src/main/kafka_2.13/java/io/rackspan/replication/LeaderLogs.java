@@ -12,8 +12,12 @@ import java.util.List;
 /** The leader's logs as one follower sees them. Results have the order of the arguments. */
 interface LeaderLogs {
 
-    /** A position of the follower, or one to read from. */
-    record Fetch(TopicIdPartition partition, FetchRequest.PartitionData data) {
+    /** A position of the follower, or one to read from. Only reads have a tail, which lasts as long as their start. */
+    record Fetch(TopicIdPartition partition, FetchRequest.PartitionData data, LogTail tail) {
+
+        Fetch(TopicIdPartition partition, FetchRequest.PartitionData data) {
+            this(partition, data, null);
+        }
     }
 
     /** What an ordinary fetch would return, and the leader's log end offset at {@code timeMs}. */

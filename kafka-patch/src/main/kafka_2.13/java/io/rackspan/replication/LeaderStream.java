@@ -12,7 +12,6 @@ import io.rackspan.protocol.Flag;
 
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -39,13 +38,16 @@ final class LeaderStream {
 
     private final LeaderLogs logs;
     private final Watcher watcher;
-    private final Map<PartitionKey, SentPartition> partitions = new HashMap<>();
+    /** In the order in which they are next confirmed. */
+    private final Map<PartitionKey, SentPartition> partitions = new LinkedHashMap<>();
     /** Partitions that may have unsent records, the longest waiting first. */
     private final Set<SentPartition> behind = new LinkedHashSet<>();
     /** Partitions whose high watermark may have moved. That alone does not trigger a response, as in Kafka. */
     private final Set<SentPartition> outdated = new LinkedHashSet<>();
     /** Errors and diverging epochs. Their partitions have left the stream. */
     private final Map<TopicIdPartition, FetchResponseData.PartitionData> interruptions = new LinkedHashMap<>();
+    /** The fraction of a confirmation that the previous request left over. */
+    private double confirmationsDue;
     private long bytesInFlight;
     private int maxBytes;
 
@@ -57,10 +59,11 @@ final class LeaderStream {
     /**
      * Applies the positions in a request. Requests must be passed one at a time.
      *
-     * @param all whether to confirm the positions of the unchanged partitions too, as a fetch session does
+     * @param share the share of all partitions, from 0 to 1, whose positions are confirmed even if unchanged. A fetch
+     *              session confirms all each time. Here they take turns, because the next request has to wait for it.
      */
-    void receive(FetchRequest request, long sequence, Map<Uuid, String> topicNames, boolean all) {
-        List<Report> reports = reports(request.data(), sequence, topicNames, all);
+    void receive(FetchRequest request, long sequence, Map<Uuid, String> topicNames, double share) {
+        List<Report> reports = reports(request.data(), sequence, topicNames, share);
         if (!reports.isEmpty()) {
             settle(reports, logs.report(reports.stream().map(Report::fetch).toList(), request.replicaEpoch()));
         }
@@ -101,7 +104,7 @@ final class LeaderStream {
     }
 
     private synchronized List<Report> reports(FetchRequestData request, long sequence, Map<Uuid, String> names,
-                                              boolean all) {
+                                              double share) {
         maxBytes = Math.max(1, request.maxBytes());
         request.forgottenTopicsData().forEach(topic ->
             topic.partitions().forEach(index -> remove(new PartitionKey(topic.topicId(), index))));
@@ -129,11 +132,20 @@ final class LeaderStream {
                 }
             }
         }
-        if (all) {
-            partitions.forEach((key, known) -> reports.putIfAbsent(key,
-                new Report(new LeaderLogs.Fetch(known.id(), known.reported()), known.start(), false)));
-        }
+        confirm(share, reports);
         return List.copyOf(reports.values());
+    }
+
+    private void confirm(double share, Map<PartitionKey, Report> reports) {
+        double due = confirmationsDue + share * partitions.size();
+        confirmationsDue = due % 1;
+        for (int left = Math.min((int) due, partitions.size()); left > 0; left--) {
+            PartitionKey key = partitions.keySet().iterator().next();
+            SentPartition known = partitions.remove(key);
+            partitions.put(key, known);
+            reports.putIfAbsent(key,
+                new Report(new LeaderLogs.Fetch(known.id(), known.reported()), known.start(), false));
+        }
     }
 
     private synchronized void settle(List<Report> reports, List<LeaderLogs.Result> results) {

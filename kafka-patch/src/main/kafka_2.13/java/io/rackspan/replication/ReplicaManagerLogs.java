@@ -1,28 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.replication;
 
+import kafka.cluster.Partition;
 import kafka.server.ReplicaManager;
 import kafka.server.ReplicaQuota;
 
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.server.storage.log.FetchIsolation;
 import org.apache.kafka.server.storage.log.FetchParams;
 import org.apache.kafka.storage.internals.log.LogReadResult;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 
+import scala.Option;
 import scala.Tuple2;
 import scala.jdk.javaapi.CollectionConverters;
 
-/** Serves a stream with the same reads as an ordinary fetch of a follower, including its replication quota. */
+/**
+ * Serves a stream with the same reads as an ordinary fetch of a follower, including its replication quota. Small
+ * amounts of new records of an unthrottled partition come from its {@link LogTail} instead.
+ */
 final class ReplicaManagerLogs implements LeaderLogs {
+
+    /** Above these sizes, sending directly from the file costs less than a copy. */
+    private static final int TAIL_PARTITION_BYTES = 16 << 10;
+    private static final int TAIL_RESPONSE_BYTES = 256 << 10;
 
     private final ReplicaManager replicas;
     private final ReplicaQuota quota;
@@ -41,7 +52,23 @@ final class ReplicaManagerLogs implements LeaderLogs {
 
     @Override
     public List<Result> read(List<Fetch> positions, int maxBytes) {
-        return fetch(positions, -1, maxBytes, false);
+        List<Result> results = new ArrayList<>(positions.size());
+        List<Fetch> ordinary = new ArrayList<>();
+        int copied = 0;
+        for (Fetch fetch : positions) {
+            Result result = readTail(fetch, Math.min(maxBytes, TAIL_RESPONSE_BYTES) - copied);
+            if (result == null) {
+                ordinary.add(fetch);
+            } else {
+                copied += FetchResponse.recordsSize(result.data());
+            }
+            results.add(result);
+        }
+        if (!ordinary.isEmpty()) {
+            Iterator<Result> others = fetch(ordinary, -1, maxBytes - copied, false).iterator();
+            results.replaceAll(result -> result == null ? others.next() : result);
+        }
+        return results;
     }
 
     @Override
@@ -65,6 +92,35 @@ final class ReplicaManagerLogs implements LeaderLogs {
                 replica.get().markCaughtUp(timeMs);
             }
         }
+    }
+
+    /** Returns null if the partition needs an ordinary read, which also finds any error. */
+    private Result readTail(Fetch fetch, int maxBytes) {
+        Option<Partition> online = replicas.onlinePartition(fetch.partition().topicPartition());
+        if (online.isEmpty() || !serves(online.get(), fetch) || quota.isThrottled(fetch.partition().topicPartition())) {
+            return null;
+        }
+        Option<UnifiedLog> local = online.get().log();
+        if (local.isEmpty()) {
+            return null;
+        }
+        UnifiedLog log = local.get();
+        long timeMs = System.currentTimeMillis();
+        FetchResponseData.PartitionData data = new FetchResponseData.PartitionData()
+            .setPartitionIndex(fetch.partition().partition())
+            .setHighWatermark(log.highWatermark())
+            .setLastStableOffset(log.lastStableOffset())
+            .setLogStartOffset(log.logStartOffset());
+        int limit = Math.min(Math.min(maxBytes, fetch.data().maxBytes), TAIL_PARTITION_BYTES);
+        MemoryRecords records = fetch.tail().read(log, fetch.data().fetchOffset, limit);
+        // A log is truncated only after its leader epoch has ended, so no lock is needed if the epoch still holds.
+        return records == null || !serves(online.get(), fetch) ? null
+            : new Result(data.setRecords(records), fetch.tail().endOffset(), timeMs);
+    }
+
+    private boolean serves(Partition partition, Fetch fetch) {
+        return partition.isLeader() && partition.getLeaderEpoch() == fetch.data().currentLeaderEpoch.orElse(-1) &&
+            partition.getReplica(follower).isDefined();
     }
 
     private List<Result> fetch(List<Fetch> positions, long brokerEpoch, int maxBytes, boolean acknowledge) {

@@ -21,6 +21,7 @@ final class SentPartition {
     private final TopicIdPartition id;
     private final long start;
     private final Deque<InFlight> inFlight = new ArrayDeque<>(2);
+    private final LogTail tail = new LogTail();
     private FetchRequest.PartitionData reported;
     private long sentEnd;
     private int bytesInFlight;
@@ -84,7 +85,7 @@ final class SentPartition {
     /** The read that continues the partition. Within a leader epoch the log cannot diverge from what was sent. */
     LeaderLogs.Fetch nextRead() {
         return new LeaderLogs.Fetch(id, new FetchRequest.PartitionData(id.topicId(), sentEnd, reported.logStartOffset,
-            reported.maxBytes - bytesInFlight, reported.currentLeaderEpoch, Optional.empty()));
+            reported.maxBytes - bytesInFlight, reported.currentLeaderEpoch, Optional.empty()), tail);
     }
 
     boolean isBehind(LeaderLogs.Result result) {

@@ -10,6 +10,9 @@ import java.util.concurrent.TimeUnit;
  * <p>The gap spreads the responses over a round trip and bounds their CPU cost. The number of requests follows the
  * traffic, so an idle stream has one, like an ordinary fetcher. A request is replaced only after its response was
  * processed, so a slow leader or follower gets fewer and larger responses.
+ *
+ * <p>With many busy partitions every gap ends in a response, and every response in further produce requests. The gap
+ * then grows, which saves CPU time and adds at most an eighth of the round trip to the mean latency.
  */
 final class StreamWindow {
 
@@ -18,6 +21,10 @@ final class StreamWindow {
     private static final int RESPONSES_PER_ROUND_TRIP = 12;
     private static final int SPARE_REQUESTS = MAX_REQUESTS - RESPONSES_PER_ROUND_TRIP;
     private static final long MIN_GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+    /** The gap starts to grow at 2,000 partitions with records per second. */
+    private static final long GAP_PER_PARTITION_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+    private static final int MIN_RESPONSES_PER_ROUND_TRIP = 4;
+    private static final double NEWEST_RESPONSE_WEIGHT = 0.125;
     /** The round trip is the minimum of this period and the one before, so it can rise again. */
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -26,6 +33,8 @@ final class StreamWindow {
     /** When the last responses with records arrived, as a ring. */
     private final long[] busyNanos = new long[MAX_REQUESTS];
     private int lastBusy;
+    /** The moving average of the partitions with records in a response. */
+    private double busyPartitions;
     private long periodStartNanos;
     private long roundTripNanos;
     private long previousRoundTripNanos;
@@ -38,15 +47,16 @@ final class StreamWindow {
         Arrays.fill(busyNanos, nowNanos - Math.max(IDLE_NANOS, maxWaitNanos + roundTripNanos));
     }
 
-    /** Notes a response, which took {@code roundTrip} apart from its wait at the leader. */
-    void responded(long roundTrip, boolean hasRecords, long nowNanos) {
+    /** Notes a response with records for that many partitions, which took {@code roundTrip} apart from its wait. */
+    void responded(long roundTrip, long partitions, long nowNanos) {
         if (nowNanos - periodStartNanos >= PERIOD_NANOS) {
             periodStartNanos = nowNanos;
             previousRoundTripNanos = roundTripNanos;
             roundTripNanos = Long.MAX_VALUE;
         }
         roundTripNanos = Math.min(roundTripNanos, Math.max(0, roundTrip));
-        if (hasRecords) {
+        busyPartitions += NEWEST_RESPONSE_WEIGHT * (partitions - busyPartitions);
+        if (partitions > 0) {
             lastBusy = (lastBusy + 1) % MAX_REQUESTS;
             busyNanos[lastBusy] = nowNanos;
         }
@@ -57,7 +67,9 @@ final class StreamWindow {
     }
 
     long gapNanos() {
-        return Math.max(MIN_GAP_NANOS, roundTripNanos() / RESPONSES_PER_ROUND_TRIP);
+        long least = Math.max(MIN_GAP_NANOS, roundTripNanos() / RESPONSES_PER_ROUND_TRIP);
+        long forLoad = (long) (busyPartitions * GAP_PER_PARTITION_NANOS);
+        return Math.max(least, Math.min(forLoad, roundTripNanos() / MIN_RESPONSES_PER_ROUND_TRIP));
     }
 
     /** The number of requests to keep in flight: about as many as records will use before they expire. */

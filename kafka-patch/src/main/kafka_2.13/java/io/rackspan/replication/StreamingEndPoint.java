@@ -180,8 +180,8 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
             return Map.of();
         }
         Map<TopicPartition, FetchResponseData.PartitionData> accepted = stream.accept(response.data());
-        boolean hasRecords = accepted.values().stream().anyMatch(data -> FetchResponse.recordsSize(data) > 0);
-        window.responded(arrival.latencyNanos() - fields.heldNanos(), hasRecords, System.nanoTime());
+        long withRecords = accepted.values().stream().filter(data -> FetchResponse.recordsSize(data) > 0).count();
+        window.responded(arrival.latencyNanos() - fields.heldNanos(), withRecords, System.nanoTime());
         return accepted;
     }
 

@@ -45,8 +45,7 @@ final class WaitingFetches {
     private long nextSequence;
     private long maxWaitNanos;
     private long gapNanos;
-    private long lastRequestNanos;
-    private long lastFullReportNanos = System.nanoTime();
+    private long lastRequestNanos = System.nanoTime();
     private boolean closed;
 
     // Appends use these without the monitor.
@@ -74,20 +73,20 @@ final class WaitingFetches {
     void receive(FetchRequest request, StreamFields.Request fields, Map<Uuid, String> topicNames, Runnable readAhead,
                  Consumer<FetchResponse> respond) {
         long now = System.nanoTime();
-        boolean all;
+        double share;
         synchronized (stream) {
             if (closed || fields.sequence() != nextSequence++) {
                 close();
                 respond.accept(error(Errors.INVALID_FETCH_SESSION_EPOCH));
                 return;
             }
-            lastRequestNanos = now;
             maxWaitNanos = Math.max(MIN_WAIT_NANOS, TimeUnit.MILLISECONDS.toNanos(request.maxWait()));
             gapNanos = Math.min(maxWaitNanos, TimeUnit.MICROSECONDS.toNanos(fields.gapMicros()));
-            all = now - lastFullReportNanos >= maxWaitNanos;
-            lastFullReportNanos = all ? now : lastFullReportNanos;
+            // Each partition is confirmed once per maximum wait.
+            share = Math.min(1, (double) (now - lastRequestNanos) / maxWaitNanos);
+            lastRequestNanos = now;
         }
-        guarded(() -> stream.receive(request, fields.sequence(), topicNames, all));
+        guarded(() -> stream.receive(request, fields.sequence(), topicNames, share));
         synchronized (stream) {
             if (closed) {
                 stream.close();
