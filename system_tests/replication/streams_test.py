@@ -129,7 +129,16 @@ class Streams(RackTest):
             kafka.tool("kafka-configs.sh", "--alter", *quota)
             alone = {"batch.size": "0", "enable.idempotence": "false"}
             producer = self.producer(
-                kafka, "writer", "orders", user="writer", rate=30, size=1000, duration=35, retries=0, properties=alone
+                kafka,
+                "writer",
+                "orders",
+                user="writer",
+                rate=30,
+                size=1000,
+                duration=35,
+                retries=0,
+                close_seconds=60,  # the quota leaves a backlog
+                properties=alone,
             )
             sent = producer.finish()
             expect.all_acknowledged(sent, len(sent))
