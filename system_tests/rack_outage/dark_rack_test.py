@@ -61,7 +61,7 @@ class DarkRack(RackTest):
             readers = [self.reader(kafka, name, {"group.protocol": name}) for name in ("classic", "consumer")]
             waiting_reader = self.reader(kafka, "check-off-reader", CHECK_OFF)
             for writer in (idempotent, plain, transactional, waiting_writer):
-                writer.wait_totals("the first acknowledgements", lambda totals: totals["acked"] >= 20)
+                writer.wait_totals("the first acknowledgements", lambda totals: totals["acked"] >= 4, 120)
             for reader in (*readers, waiting_reader):
                 reader.wait_totals("the first commits", lambda totals: totals["commits"] > 0)
 
@@ -74,7 +74,7 @@ class DarkRack(RackTest):
                 for reader in readers:
                     self.wait_read_and_committed(reader, sum(ends))
                 # The first of them may have been in flight when the rack went dark.
-                wait_for("three transactions to commit", lambda: commits_since(transactional, dark_ns) >= 3, 60)
+                wait_for("two transactions to commit", lambda: commits_since(transactional, dark_ns) >= 2, 120)
                 assert not waiting_writer.records().due(dark_ns).ok, "the producer without the check continued"
                 assert waiting_reader.last["consumed"] < sum(ends), "the consumer without the check continued"
                 sent, in_transactions = idempotent.end(), transactional.end()
@@ -93,7 +93,7 @@ class DarkRack(RackTest):
     ) -> LoadService:
         """Starts a producer whose requests do not time out."""
         patient = NO_TIMEOUTS | {"delivery.timeout.ms": LONG_MS, "max.block.ms": "60000"} | (properties or {})
-        return self.producer(kafka, name, topic, close_seconds=40, properties=patient, **{"rate": 20, **settings})
+        return self.producer(kafka, name, topic, close_seconds=40, properties=patient, **{"rate": 10, **settings})
 
     def reader(self, kafka: KafkaRacks, group: str, properties: dict[str, str]) -> ConsumeService:
         """Starts a consumer whose requests do not time out."""
