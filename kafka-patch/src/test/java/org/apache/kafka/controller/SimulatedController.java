@@ -322,7 +322,8 @@ public final class SimulatedController {
         Map<String, FeatureUpdate.UpgradeType> types = Map.of(RackspanVersion.FEATURE_NAME,
             level > level() ? FeatureUpdate.UpgradeType.UPGRADE : FeatureUpdate.UpgradeType.SAFE_DOWNGRADE);
         Supplier<Collection<String>> electable = lowersWithElectable ? List::of : replication::electableTopics;
-        ApiError error = commitSettings(new RackspanLevel(features, configs, replication, cluster).withElectable(electable).update(updates, false,
+        ApiError error = commitSettings(new RackspanLevel(features, configs, replication, cluster).withElectable(electable)
+            .withRecovery((name, partition) -> replication.recovery(name).comparesLogs(partition)).update(updates, false,
             () -> configs.updateFeatures(updates, types, false, 1)));
         return error.isSuccess() ? "" : error.message();
     }

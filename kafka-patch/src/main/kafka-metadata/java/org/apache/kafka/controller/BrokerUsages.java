@@ -25,11 +25,11 @@ import java.util.function.IntSupplier;
  */
 final class BrokerUsages {
 
-    private record Report(long brokerEpoch, int controllerEpoch, BrokerUsage usage) { }
+    private record Received(long brokerEpoch, int controllerEpoch, BrokerUsage usage) { }
 
     private final ClusterControlManager brokers;
     private final IntSupplier controllerEpoch;
-    private final Map<Integer, Report> reports = new HashMap<>();
+    private final Map<Integer, Received> reports = new HashMap<>();
 
     BrokerUsages(ClusterControlManager brokers, IntSupplier controllerEpoch) {
         this.brokers = brokers;
@@ -39,14 +39,14 @@ final class BrokerUsages {
     /** Takes note of a heartbeat that the controller has accepted. */
     void received(BrokerHeartbeatRequestData heartbeat) {
         reports.put(heartbeat.brokerId(),
-            new Report(heartbeat.brokerEpoch(), controllerEpoch.getAsInt(), BrokerUsage.in(heartbeat)));
+            new Received(heartbeat.brokerEpoch(), controllerEpoch.getAsInt(), BrokerUsage.in(heartbeat)));
     }
 
     private Optional<BrokerUsage> of(BrokerRegistration broker) {
         return Optional.ofNullable(reports.get(broker.id()))
             .filter(report -> report.brokerEpoch == broker.epoch())
             .filter(report -> report.controllerEpoch == controllerEpoch.getAsInt())
-            .map(Report::usage);
+            .map(Received::usage);
     }
 
     /** True if some broker has reported that the cluster is an {@link UnversionedCluster}. */

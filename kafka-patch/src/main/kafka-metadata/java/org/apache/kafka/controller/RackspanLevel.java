@@ -10,6 +10,7 @@ import org.apache.kafka.common.metadata.ConfigRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.metadata.VersionRange;
 import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
@@ -36,6 +37,8 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
@@ -54,6 +57,8 @@ final class RackspanLevel {
     private final ReplicationControlManager partitions;
     private final ClusterControlManager brokers;
     private Supplier<Collection<String>> electable = List::of;
+    private BiPredicate<String, PartitionRegistration> comparesLogs = (topic, partition) -> false;
+    private BooleanSupplier unversioned = () -> false;
     private BrokerUsages usages;
     private IntPredicate isRetired = id -> false;
     private boolean isUnsafe;
@@ -68,6 +73,18 @@ final class RackspanLevel {
     /** This with what gives the topics that have electable sets. */
     RackspanLevel withElectable(Supplier<Collection<String>> topics) {
         electable = topics;
+        return this;
+    }
+
+    /** This with the test for partitions of a topic that recover by log comparison. */
+    RackspanLevel withRecovery(BiPredicate<String, PartitionRegistration> partitionsThatCompareLogs) {
+        comparesLogs = partitionsThatCompareLogs;
+        return this;
+    }
+
+    /** This with the test for an {@link UnversionedCluster}, which also needs {@link #withUsages}. */
+    RackspanLevel withUnversioned(BooleanSupplier isUnversioned) {
+        unversioned = isUnversioned;
         return this;
     }
 
@@ -91,7 +108,7 @@ final class RackspanLevel {
 
     /** See {@link UnversionedCluster}. */
     boolean isUnversioned() {
-        return usages != null && configs.isUnversioned();
+        return unversioned.getAsBoolean();
     }
 
     /** The reason why an unversioned cluster cannot be raised yet, found without logging anything. */
@@ -274,7 +291,7 @@ final class RackspanLevel {
         SortedSet<String> eligible = new TreeSet<>();
         SortedSet<String> recovering = new TreeSet<>();
         partitions.forEachPartition((topic, partition) -> {
-            if (partition.leader < 0 && partitions.recovery(topic).comparesLogs(partition))
+            if (partition.leader < 0 && comparesLogs.test(topic, partition))
                 recovering.add(topic);
             if (partition.leader < 0 && partition.elr.length > 1 && partitions.getTopicEffectiveMinIsr(topic) < 2)
                 eligible.add(topic);
