@@ -2,6 +2,7 @@
 package io.rackspan.simulation;
 
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -11,25 +12,45 @@ import org.apache.kafka.server.storage.log.FetchIsolation;
 import org.apache.kafka.server.storage.log.FetchParams;
 import org.apache.kafka.storage.internals.log.LogReadInfo;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 
-/** A follower that fetches from its leader, as AbstractFetcherThread does: what it asks for, and what it does with an answer. */
+/**
+ * A follower that fetches from its leader, as AbstractFetcherThread does: what it asks for, and what it does with an answer. From level 3,
+ * the choices of its steps also begin and end a {@link FetchStream}.
+ */
 final class Fetcher {
 
     /** @param records the greatest number of records to be returned */
-    private record Request(int follower, long brokerEpoch, int leader, int leaderEpoch, long offset, Optional<Integer> lastEpoch, int records) { }
+    record Request(int follower, long brokerEpoch, int leader, int leaderEpoch, long offset, Optional<Integer> lastEpoch, int records) {
+
+        FetchRequest.PartitionData data(World world, int bytesPerRecord) {
+            return new FetchRequest.PartitionData(world.controller.topicId(), offset, 0, records * bytesPerRecord, Optional.of(leaderEpoch), lastEpoch);
+        }
+    }
 
     /** @param outOfRange the leader's log end, if it could not find where the logs differ; else -1 */
     private record Answer(LogReadInfo read, long outOfRange) { }
 
-    private static final int ALL = 1 << 16;
+    static final int ALL = 1 << 16;
+
+    /** Steps with a lower choice neither begin nor end a stream, and the follower does nothing between them. */
+    private static final int SCRIPTED_BELOW = 1 << 8;
+    /** Bits 8 to 12 of a step's choice decide about streams. */
+    private static final int ENDS_STREAM = 1;
+    private static final int FAILS_APPEND = 2;
+    private static final int BEGINS_STREAM_FROM = 16;
 
     private final World world;
     private final HostedReplica replica;
+    /** By leader. */
+    private final Map<Integer, FetchStream> streams = new HashMap<>();
     private int leader = -1;
     private int leaderEpoch;
     private long offset;
     private Object inFlight;
+    private boolean isScripted;
 
     Fetcher(World world, HostedReplica replica) {
         this.world = world;
@@ -56,8 +77,14 @@ final class Fetcher {
 
     /** Fetches and gets the answer, at once. Returns true if there was one. */
     boolean fetch(int choice) {
+        isScripted = choice < SCRIPTED_BELOW;
         if (!isReady())
             return false;
+        FetchStream stream = stream(choice);
+        if (stream != null) {
+            stream.roundTrip(choice);
+            return true;
+        }
         Request request = request(choice);
         Answer answer = world.broker(leader).isRunning() ? answer(request) : null;
         if (answer == null)
@@ -68,8 +95,14 @@ final class Fetcher {
 
     /** Sends a request over the network. */
     boolean send(int choice) {
+        isScripted = choice < SCRIPTED_BELOW;
         if (!isReady())
             return false;
+        FetchStream stream = stream(choice);
+        if (stream != null) {
+            stream.send(choice);
+            return true;
+        }
         Request request = request(choice);
         Object sent = new Object();
         inFlight = sent;
@@ -92,6 +125,46 @@ final class Fetcher {
         return true;
     }
 
+    /** The stream from the current leader, or null for an ordinary fetch. */
+    private FetchStream stream(int choice) {
+        int event = (choice >> 8) % 32;
+        boolean wanted = event != ENDS_STREAM && FetchStream.hasStreams(replica.broker) && FetchStream.hasStreams(world.broker(leader));
+        FetchStream stream = streams.get(leader);
+        if (stream != null && (!wanted || !stream.isOpen())) {
+            streams.remove(leader).close();
+            return null;
+        }
+        // The fetcher may have another topic that requires several racks, so this one need not.
+        if (stream == null && wanted && event >= BEGINS_STREAM_FROM) {
+            stream = new FetchStream(world, replica, replica.set.on(leader));
+            streams.put(leader, stream);
+        }
+        if (stream != null && event == FAILS_APPEND)
+            stream.failNextAppend();
+        return stream;
+    }
+
+    /** False if the follower sends requests in a stream only when a step tells it to. */
+    boolean continuesAlone() {
+        return !isScripted;
+    }
+
+    /** That broker has appended a record as a leader. */
+    void leaderAppended(int broker) {
+        if (streams.containsKey(broker))
+            streams.get(broker).appended();
+    }
+
+    /** What the follower asks of that broker now; null if it does not fetch from it. */
+    Request position(int broker, int choice) {
+        return leader == broker ? request(choice) : null;
+    }
+
+    /** True if the response to that request still applies. */
+    boolean isAt(Request request) {
+        return request.leaderEpoch == leaderEpoch && request.offset == offset && leader == request.leader;
+    }
+
     private Request request(int choice) {
         Optional<Integer> lastEpoch = world.isBroken(Rule.TRUNCATION) ? Optional.empty() : replica.partition().memory().latestEpoch();
         return new Request(replica.id, replica.broker.epoch(), leader, leaderEpoch, offset, lastEpoch, choice % 3 == 0 ? 1 + (choice >> 4) % 3 : ALL);
@@ -99,43 +172,57 @@ final class Fetcher {
 
     /** The leader's part; null if it refuses. */
     private Answer answer(Request request) {
-        HostedReplica from = replica.set.on(request.leader);
-        SimulatedPartition partition = from.partition();
-        if (partition == null)
-            return null;
-        if (world.isBroken(Rule.EPOCH_START) && partition.isLeader())
-            partition.leaderEpochStartOffsetOpt_$eq(scala.Option.apply((Object) 0L));
-        long brokerEpoch = world.isBroken(Rule.FOLLOWER_BROKER_EPOCH) ? Math.max(request.brokerEpoch, from.broker.registeredEpoch(request.follower)) : request.brokerEpoch;
-        Optional<Integer> currentEpoch = world.isBroken(Rule.FETCH_LEADER_EPOCH) ? Optional.empty() : Optional.of(request.leaderEpoch);
         try {
-            LogReadInfo read = ElectableKnockout.proposing(world, partition, request.follower, () -> partition.fetchRecords(
-                new FetchParams(request.follower, brokerEpoch, 0, 0, ALL, FetchIsolation.LOG_END, Optional.empty()),
-                new FetchRequest.PartitionData(world.controller.topicId(), request.offset, 0, request.records, currentEpoch, request.lastEpoch),
-                world.time.milliseconds(), request.records, true, true));
-            from.writes.moveHighWatermark();
-            if (world.isBroken(Rule.QUORUM_MEMBERS) || world.isBroken(Rule.QUORUM_PROPOSED) || world.isBroken(Rule.QUORUM_EMPTYING))
-                from.writes.check();
-            return new Answer(read, -1);
+            return new Answer(read(request, true), -1);
         } catch (OffsetOutOfRangeException e) {
-            return new Answer(null, partition.memory().logEndOffset());
+            return new Answer(null, replica.set.on(request.leader).partition().memory().logEndOffset());
         } catch (ApiException e) {
             return null;
         }
     }
 
+    /** Reads the leader's log, and with `acknowledge` lets the leader count the offset. Throws ApiException. */
+    LogReadInfo read(Request request, boolean acknowledge) {
+        HostedReplica from = replica.set.on(request.leader);
+        SimulatedPartition partition = from.partition();
+        if (partition == null)
+            throw new NotLeaderOrFollowerException();
+        if (world.isBroken(Rule.EPOCH_START) && partition.isLeader())
+            partition.leaderEpochStartOffsetOpt_$eq(scala.Option.apply((Object) 0L));
+        long brokerEpoch = world.isBroken(Rule.FOLLOWER_BROKER_EPOCH) ? Math.max(request.brokerEpoch, from.broker.registeredEpoch(request.follower)) : request.brokerEpoch;
+        Optional<Integer> currentEpoch = world.isBroken(Rule.FETCH_LEADER_EPOCH) ? Optional.empty() : Optional.of(request.leaderEpoch);
+        LogReadInfo read = ElectableKnockout.proposing(world, partition, request.follower, () -> partition.fetchRecords(
+            new FetchParams(request.follower, brokerEpoch, 0, 0, ALL, FetchIsolation.LOG_END, Optional.empty()),
+            new FetchRequest.PartitionData(world.controller.topicId(), request.offset, 0, request.records, currentEpoch, request.lastEpoch),
+            world.time.milliseconds(), request.records, true, acknowledge));
+        from.writes.moveHighWatermark();
+        if (world.isBroken(Rule.QUORUM_MEMBERS) || world.isBroken(Rule.QUORUM_PROPOSED) || world.isBroken(Rule.QUORUM_EMPTYING))
+            from.writes.check();
+        return read;
+    }
+
     private void handle(Request request, Answer answer) {
-        if (request.leaderEpoch != leaderEpoch || request.offset != offset || leader != request.leader)
+        if (!isAt(request))
             return;
-        MemoryLog log = replica.partition().memory();
-        if (answer.read == null)
+        if (answer.read == null) {
+            MemoryLog log = replica.partition().memory();
             truncate(log, Math.min(answer.outOfRange, log.logEndOffset()));
-        else if (answer.read.divergingEpoch().isPresent())
-            truncate(log, commonEnd(log, answer.read.divergingEpoch().get()));
+            return;
+        }
+        var data = new FetchResponseData.PartitionData().setRecords(answer.read.fetchedData().records).setHighWatermark(answer.read.highWatermark());
+        answer.read.divergingEpoch().ifPresent(data::setDivergingEpoch);
+        process(data);
+    }
+
+    /** Truncates or appends, as a response without an error says. */
+    void process(FetchResponseData.PartitionData data) {
+        MemoryLog log = replica.partition().memory();
+        if (data.divergingEpoch().endOffset() >= 0)
+            truncate(log, commonEnd(log, data.divergingEpoch()));
         else {
-            MemoryRecords records = (MemoryRecords) answer.read.fetchedData().records;
-            if (records.sizeInBytes() > 0)
-                replica.partition().appendRecordsToFollowerOrFutureReplica(records, false, leaderEpoch);
-            log.maybeUpdateHighWatermark(answer.read.highWatermark());
+            if (data.records().sizeInBytes() > 0)
+                replica.partition().appendRecordsToFollowerOrFutureReplica((MemoryRecords) data.records(), false, leaderEpoch);
+            log.maybeUpdateHighWatermark(data.highWatermark());
             offset = log.logEndOffset();
         }
         replica.set.guarantee.holds(replica);

@@ -33,6 +33,14 @@ enum Rule {
     LEDGER_FIRST("nothing is acknowledged in fewer racks than promised before the ledger says so"),
     QUORUM_TERM("acks=min.insync.replicas ends with the term that it was appended in"),
 
+    // of fetch streams
+    STREAM_REPORTED("records that a stream has sent count only when the follower reports them"),
+    STREAM_CONTINUES("a follower appends a response of a stream only if it continues from its log end"),
+    STREAM_START("a follower ignores the responses of an earlier start"),
+    STREAM_RESTART("a follower starts the partition again after an error, a truncation or a new epoch"),
+    STREAM_CAUGHT_UP("a streaming follower is caught up as of the time when the records that it reports were sent"),
+    STREAM_FETCH_SIZE("the unreported records of a stream stay within the follower's fetch size"),
+
     // of the controller
     ELIGIBLE_NUMBER("replicas that left stay eligible until the ISR has enough replicas"),
     ELIGIBLE_CLEAN("a replica that came back from an unclean shutdown is not eligible"),
@@ -102,7 +110,8 @@ enum Rule {
         CANCELLED_SPAN, ALTER_LEADER_EPOCH, ALTER_PARTITION_EPOCH, REFUSED_COPIES, ALTER_BROKER_EPOCH, QUORUM_PROPOSED,
         QUORUM_EMPTYING, HIGH_WATERMARK_MEMBERS, MEMBER_ACKNOWLEDGED, MEMBER_EPOCH_START, EMPTIED_DRAINED,
         PLANNED_MEMBERS, REASSIGNED_MEMBERS, SETS_REFUSED, ABANDONED_LOGS, REPORT_LEADER_EPOCH, LEDGER_TRUNCATED,
-        HIGH_WATERMARK_ELIGIBLE, RAISE_REFUSED, STATIC_IMPORTED, RACK_REQUIRED, RACKS_CHECKED, EARLY_NUMBER);
+        HIGH_WATERMARK_ELIGIBLE, RAISE_REFUSED, STATIC_IMPORTED, RACK_REQUIRED, RACKS_CHECKED, EARLY_NUMBER,
+        STREAM_START);
 
     final String text;
 

@@ -81,6 +81,7 @@ final class Writes {
             replica.set.promises.appended(record, info.firstOffset());
             replica.set.guarantee.appended(replica, acks);
             replica.set.guarantee.holds(replica);
+            replica.set.hosted.forEach(follower -> follower.fetcher.leaderAppended(replica.id));
             Waiting request = new Waiting(record, info.firstOffset(), acks, waiter);
             if (acks != 1)
                 (stays ? preempted : waiting).add(request);

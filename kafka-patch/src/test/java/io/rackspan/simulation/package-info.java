@@ -16,6 +16,8 @@
  * one topic of one or two partitions (ReplicaSet), whose brokers each have one disk for it. Coordinators, transactions, retention, and time that a broker's
  * request takes are not there, but for requests whose thread is preempted between append and wait.
  *
+ * <p>From level 3, followers also use fetch streams, with the real FollowerStream and LeaderStream (FetchStream, StreamedLog).
+ *
  * <p>The level of rackspan.version is changed by RackspanLevel. A stock broker announces no level, and has a metadata cache without rules.
  *
  * <p>{@link io.rackspan.simulation.Swarm} chooses what happens, {@link io.rackspan.simulation.KnownHistory} has what was found by hand.
