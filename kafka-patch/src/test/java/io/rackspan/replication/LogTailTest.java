@@ -67,7 +67,7 @@ final class LogTailTest {
         FileRecords ordinary = (FileRecords) log.read(offset, LARGE, FetchIsolation.LOG_END, true).records;
         ByteBuffer expected = ByteBuffer.allocate(ordinary.sizeInBytes());
         ordinary.readInto(expected, 0);
-        assertEquals(expected, tail.read(log, offset, expected.remaining()).buffer());
+        assertEquals(expected, tail.read(log, offset, expected.remaining()));
         assertEquals(log.logEndOffset(), tail.endOffset());
     }
 
@@ -76,7 +76,7 @@ final class LogTailTest {
         append(log, 20);
         append(log, 30);
         assertReadsFrom(1);
-        assertEquals(0, tail.read(log, 3, 0).sizeInBytes());
+        assertEquals(0, tail.read(log, 3, 0).remaining());
         append(log, 40);
         assertReadsFrom(3);
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.replication;
 
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.storage.internals.log.LogOffsetMetadata;
 import org.apache.kafka.storage.internals.log.LogSegment;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
@@ -30,7 +29,7 @@ final class LogTail {
      * Returns all records from {@code offset} to the log end, or null if they need an ordinary read. That is the case
      * unless the previous call saw the log end at that offset, in the same segment, and they fit in {@code maxBytes}.
      */
-    MemoryRecords read(UnifiedLog log, long offset, int maxBytes) {
+    ByteBuffer read(UnifiedLog log, long offset, int maxBytes) {
         LogSegment previous = segment;
         LogOffsetMetadata from = end;
         end = log.logEndOffsetMetadata();
@@ -42,7 +41,7 @@ final class LogTail {
             return null;
         }
         if (bytes == 0) {
-            return MemoryRecords.EMPTY;
+            return ByteBuffer.allocate(0);
         }
         ByteBuffer buffer = ByteBuffer.allocate(bytes);
         try {
@@ -50,6 +49,6 @@ final class LogTail {
         } catch (IOException e) {
             return null; // The ordinary read reports a failed directory.
         }
-        return buffer.remaining() == bytes ? MemoryRecords.readableRecords(buffer) : null;
+        return buffer.remaining() == bytes ? buffer : null;
     }
 }

@@ -7,8 +7,8 @@ import kafka.server.ReplicaQuota;
 
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.server.storage.log.FetchIsolation;
@@ -16,6 +16,7 @@ import org.apache.kafka.server.storage.log.FetchParams;
 import org.apache.kafka.storage.internals.log.LogReadResult;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -112,10 +113,14 @@ final class ReplicaManagerLogs implements LeaderLogs {
             .setLastStableOffset(log.lastStableOffset())
             .setLogStartOffset(log.logStartOffset());
         int limit = Math.min(Math.min(maxBytes, fetch.data().maxBytes), TAIL_PARTITION_BYTES);
-        MemoryRecords records = fetch.tail().read(log, fetch.data().fetchOffset, limit);
+        ByteBuffer records = fetch.tail().read(log, fetch.data().fetchOffset, limit);
         // A log is truncated only after its leader epoch has ended, so no lock is needed if the epoch still holds.
-        return records == null || !serves(online.get(), fetch) ? null
-            : new Result(data.setRecords(records), fetch.tail().endOffset(), timeMs);
+        if (records == null || !serves(online.get(), fetch)) {
+            return null;
+        }
+        // MemoryRecords cannot be named here, because its package differs between the bases.
+        data.setRecords(new ByteBufferAccessor(records).readRecords(records.remaining()));
+        return new Result(data, fetch.tail().endOffset(), timeMs);
     }
 
     private boolean serves(Partition partition, Fetch fetch) {
