@@ -96,13 +96,15 @@ def check_name(scope: Scope, name: str) -> None:
         return
     if not re.fullmatch(r"[!-<>-~]+", name):
         raise ValueError("a setting's name must be ASCII without spaces or '='; write `name: value`")
-    plain = re.sub("[-_]", ".", name.lower()).removeprefix("kafka.")
+    dotted = re.sub("[-_]", ".", name.lower())
+    plain = dotted.removeprefix("kafka.")
     if scope == "broker" and plain not in known and plain in types("topic"):
         instead = f"; did you mean 'log.{plain}'?" if f"log.{plain}" in known else ", which brokers ignore"
         raise ValueError(f"{name!r} is a topic setting{instead}")
     if scope == "topic" and plain.removeprefix("log.") in known:
         plain = plain.removeprefix("log.")
-    meant = plain if plain in known else _closest(scope, plain)
+    # A few settings begin with "kafka." themselves.
+    meant = plain if plain in known else _closest(scope, plain) or _closest(scope, dotted)
     if meant:
         raise ValueError(f"no setting {name!r}; did you mean {meant!r}?")
     if scope != "broker" and plain in types("broker"):

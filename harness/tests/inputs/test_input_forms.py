@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from hypothesis import given, seed, settings
+from hypothesis import example, given, seed, settings
 from hypothesis import strategies as st
 
 from harness.benchmark import campaign, workload
@@ -129,6 +129,7 @@ def test_a_spec_that_cannot_be_honoured_is_rejected_with_its_line(written: str, 
 @seed(1)
 @SEEDED
 @given(st.sampled_from(sorted(kafka_settings.types("broker"))), st.integers(0, 99), st.sampled_from(["", "q", "qz"]))
+@example("kafka.metrics.polling.interval.secs", 6, "")
 def test_one_typing_error_in_any_setting_is_rejected(name: str, at: int, typed: str) -> None:
     at %= len(name)
     wrong = name[:at] + typed + name[at + 1 :]
