@@ -49,6 +49,12 @@ def test_the_simulation_is_compiled_without_its_tests_and_started_with_its_argum
     assert started[0][-5:] == ["io.rackspan.simulation.Simulate", "7", "9", "CRASH", "each"]
 
 
+@pytest.mark.skipif(not paths.ARTIFACTS.is_file(), reason="artifacts are not resolved: gradle verifyArtifacts")
+def test_the_listed_sources_compile_and_play_a_history(tmp_path: Path) -> None:
+    libs = paths.BUILD / "dist" / dist.name(upstream.load(), "rackspan") / "libs"
+    assert simulation.run(libs, tmp_path, (0, 0), "", "") == 0
+
+
 def test_a_violation_is_a_failure_of_the_command(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     up = upstream.Upstream("Kafka", "1", "2.13", 1, ())
     args = argparse.Namespace(out=tmp_path, seeds="3", perils="", rules="")
