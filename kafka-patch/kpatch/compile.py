@@ -19,8 +19,9 @@ from kpatch.git import git
 Progress = Callable[[str], None]
 _INSTALL = "Install a JDK 17: apt-get install openjdk-17-jdk-headless"
 _STRICT = ("-Xlint:all", "-Werror", "-implicit:none")
-# javac runs for seconds, most of which optimising its own code would take.
-_BRIEF = ("-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC")
+# A compiler runs for seconds, most of which optimising its own code would take.
+_BRIEF = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+_MANY_SOURCES = 50  # From here on, scalac runs long enough to gain from the optimising compiler.
 
 
 @dataclass(frozen=True)
@@ -125,9 +126,10 @@ def _compile_module(
     scala = [p for p in sources if p.suffix == ".scala"]
     if scala:
         # scalac reads the Java sources of a mixed module for their signatures; javac then compiles them.
+        jvm = ["-Xss8m", "-Xmx3g", *(_BRIEF if len(scala) < _MANY_SOURCES else ())]
         _run(
             module.artifact,
-            [tool.java, "-Xss8m", "-Xmx3g", "-cp", _join(tool.scalac), "scala.tools.nsc.Main", "-nobootcp"],
+            [tool.java, *jvm, "-cp", _join(tool.scalac), "scala.tools.nsc.Main", "-nobootcp"],
             ["-cp", _join(path), "-d", target, "-nowarn", *_scalac_options(module)],
             [*scala, *java],
         )
@@ -146,7 +148,7 @@ def _javac(
     sources: list[Path],
 ) -> None:
     options = ["-proc:none", "-g", "--release", release, "-encoding", "UTF-8", "-d", target, "-cp", _join(path), *more]
-    _run(what, [tool.javac, *_BRIEF], options, sources)
+    _run(what, [tool.javac, *(f"-J{flag}" for flag in _BRIEF)], options, sources)
 
 
 def _scalac_options(module: upstream.Module) -> list[object]:
