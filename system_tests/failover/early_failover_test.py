@@ -41,7 +41,8 @@ class EarlyFailover(RackTest):
         """Both of its brokers are fenced, and they return as followers."""
         with self.racks(self.spec(RACKS, settings=SETTINGS), [expect.OVERTAKEN], shared=False) as kafka:
             with self.writing(kafka) as producers, nodes_down(kafka.kafka, "rack:a", how="pause", events=self.run):
-                wait_for("both brokers to be fenced", lambda: counted(kafka, FENCINGS) >= 2, SECONDS)
+                wait_for("both brokers to be fenced", lambda: set(kafka.kafka.view().racks) == {3, 4}, SECONDS)
+                assert counted(kafka, FENCINGS) == 2
                 self.wait_acknowledged(producers)
             assert counted(kafka, HANDOVERS) == 0
 

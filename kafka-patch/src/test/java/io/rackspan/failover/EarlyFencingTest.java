@@ -23,6 +23,7 @@ final class EarlyFencingTest {
 
     /** The timeout, the wait for the next heartbeats, and a tick. */
     private static final int DETECTION_MS = 1300;
+    private static final long LEADER_FENCED_MS = DETECTION_MS + EarlyFencing.LEADER_DELAY_MS;
     private static final int LONG_MS = 8000;
     private static final List<List<Integer>> ROTATED = List.of(List.of(1, 2, 3), List.of(2, 3, 1), List.of(3, 1, 2));
 
@@ -38,14 +39,32 @@ final class EarlyFencingTest {
         assertEquals(List.of(brokers), cluster.fenced);
     }
 
+    private void assertNothingHappens() {
+        assertFencedAfter(LONG_MS);
+        assertEquals(List.of(), cluster.elected);
+    }
+
     @Test
-    void aSilentLeaderIsFencedAfterTheTimeoutAndNotBefore() {
+    void aSilentLeaderIsReplacedAfterTheTimeoutAndStaysListedForASecond() {
         cluster = new TimedCluster("abc", List.of(List.of(1, 2, 3)));
         cluster.pause(1);
         assertFencedAfter(700);
-        assertFencedAfter(DETECTION_MS - 700, 1);
+        assertEquals(1, cluster.partition(0).leader);
+        assertFencedAfter(DETECTION_MS - 700);
         assertEquals(2, cluster.partition(0).leader);
         assertEquals(Set.of(2, 3), cluster.isr(0));
+        assertFencedAfter(900);
+        assertFencedAfter(LEADER_FENCED_MS - DETECTION_MS - 900, 1);
+    }
+
+    @Test
+    void aReplacedLeaderThatIsHeardAgainIsNotFenced() {
+        cluster = new TimedCluster("abc", List.of(List.of(1, 2, 3)));
+        cluster.pause(1);
+        cluster.run(DETECTION_MS);
+        cluster.heal();
+        assertFencedAfter(LONG_MS);
+        assertEquals(List.of(2), cluster.elected);
     }
 
     @Test
@@ -60,7 +79,7 @@ final class EarlyFencingTest {
         cluster = new TimedCluster("aaabc", List.of(List.of(1, 2, 3, 4, 5), List.of(2, 3, 1, 5, 4),
             List.of(3, 1, 2, 4, 5)));
         cluster.pause(1, 2, 3);
-        cluster.run(DETECTION_MS);
+        cluster.run(LEADER_FENCED_MS);
         assertEquals(Set.of(1, 2, 3), Set.copyOf(cluster.fenced));
         assertEquals(List.of(4, 4, 5), cluster.elected.stream().sorted().toList());
     }
@@ -81,17 +100,18 @@ final class EarlyFencingTest {
         cluster = new TimedCluster("abc", List.of(List.of(1, 2, 3)));
         cluster.alterIsr(0, List.of(1, 2, 3), Electable.of(List.of(1, 3)));
         cluster.pause(1);
-        assertFencedAfter(DETECTION_MS, 1);
+        cluster.run(DETECTION_MS);
         assertEquals(List.of(3), cluster.elected);
+        assertFencedAfter(LONG_MS, 1);
     }
 
     @Test
     void oneWitnessThatHearsTheSuspectIsAVeto() {
         cluster = new TimedCluster("abc", ROTATED);
         cluster.cut(List.of(1), List.of(CONTROLLER, 2));
-        assertFencedAfter(LONG_MS);
+        assertNothingHappens();
         cluster.cut(List.of(1), List.of(3));
-        assertFencedAfter(DETECTION_MS, 1);
+        assertFencedAfter(LEADER_FENCED_MS, 1);
     }
 
     @Test
@@ -135,7 +155,8 @@ final class EarlyFencingTest {
             cluster.takeOver(FailoverSettings.DEFAULT);
         }
         assertFencedAfter(950);
-        assertFencedAfter(DETECTION_MS - 950, 1);
+        assertEquals(List.of(), cluster.elected);
+        assertFencedAfter(LEADER_FENCED_MS - 950, 1);
     }
 
     @Test
@@ -149,7 +170,7 @@ final class EarlyFencingTest {
         cluster.cut(List.of(1), List.of(2, 3)); // Their connections take a moment to recover.
         cluster.run(600);
         cluster.heal();
-        assertFencedAfter(LONG_MS);
+        assertNothingHappens();
     }
 
     @Test
@@ -204,7 +225,7 @@ final class EarlyFencingTest {
         assertEquals("", cluster.controller.setLevel(3));
         cluster.run(2000);
         cluster.pause(1);
-        assertFencedAfter(DETECTION_MS, 1);
+        assertFencedAfter(LEADER_FENCED_MS, 1);
         assertEquals("", cluster.controller.setLevel(2));
         cluster.run(100);
         assertEquals(ContactReport.NONE, ContactReport.in(cluster.broker(2).heartbeat()));

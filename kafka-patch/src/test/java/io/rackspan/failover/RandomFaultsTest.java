@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.failover;
 
-import org.apache.kafka.common.metadata.BrokerRegistrationChangeRecord;
+import org.apache.kafka.common.metadata.PartitionChangeRecord;
 
 import org.junit.jupiter.api.Test;
 
@@ -40,22 +40,23 @@ final class RandomFaultsTest {
     }
 
     @Test
-    void noBrokerIsFencedThatAWitnessOrTheControllerHears() {
-        int fenced = 0;
+    void noBrokerIsReplacedThatAWitnessOrTheControllerHears() {
+        int replaced = 0;
         for (int seed = 0; seed < 300; seed++) {
             try (TimedCluster cluster = new TimedCluster("aabbcc", ASSIGNMENTS)) {
                 cutAtRandom(cluster, new Random(seed));
                 String history = "seed " + seed;
                 cluster.observer = record -> {
-                    if (record.message() instanceof BrokerRegistrationChangeRecord change && change.fenced() > 0) {
-                        assertUnheard(cluster, change.brokerId(), history);
+                    // Every broker leads a partition, so early fencing begins with an election.
+                    if (record.message() instanceof PartitionChangeRecord change && change.leader() >= 0) {
+                        assertUnheard(cluster, ASSIGNMENTS.get(change.partitionId()).get(0), history);
                     }
                 };
                 cluster.run(1900); // Before a handover changes who fetches from whom.
-                fenced += cluster.fenced.size();
+                replaced += cluster.elected.size();
             }
         }
-        assertTrue(fenced >= 20, "only " + fenced + " brokers were fenced, so the faults are too weak");
+        assertTrue(replaced >= 20, "only " + replaced + " leaders were replaced, so the faults are too weak");
     }
 
     /** One broker loses most of its links, and a few other links fail too. */

@@ -11,6 +11,7 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 import io.rackspan.common.FailoverSettings;
 import io.rackspan.failover.ContactReport;
+import io.rackspan.failover.EarlyFencing;
 
 import java.util.List;
 import java.util.Objects;
@@ -42,7 +43,9 @@ final class Verdicts {
         }
         MockTime time = new MockTime(0, 0, 0);
         SimulatedFailover failover = new SimulatedFailover(world.controller, FailoverSettings.DEFAULT, time);
-        for (int passed = 0; passed <= SILENCE_MS; passed += (int) ContactReport.PERIOD_MS) {
+        // An accused leader may be heard again after it lost its partitions, but before it is fenced.
+        long endMs = (choice & 16) != 0 ? SILENCE_MS : SILENCE_MS + EarlyFencing.LEADER_DELAY_MS;
+        for (int passed = 0; passed <= endMs; passed += (int) ContactReport.PERIOD_MS) {
             for (BrokerRegistration broker : brokers) {
                 if (reachesController || !isAccused.test(broker.id())) {
                     failover.received(heartbeat(broker, brokers, isAccused, passed < SILENCE_MS ? 0 : passed));

@@ -14,7 +14,13 @@ public final class EarlyFencing {
     /** A broker that returns without a restart had only paused. It is not fenced early again for this long. */
     static final long BROKER_PAUSE_MS = 600_000;
 
-    private record Decision(long brokerEpoch, String rack, long atMs) { }
+    /**
+     * A former leader stays in the list of brokers for this long. librdkafka asks for metadata once a second, and
+     * discards a new leader if the same response no longer lists the old one.
+     */
+    public static final long LEADER_DELAY_MS = 1250;
+
+    private record Decision(long brokerEpoch, String rack, long atMs, long fenceAtMs) { }
 
     private final Map<Integer, Decision> decisions = new HashMap<>();
 
@@ -29,13 +35,19 @@ public final class EarlyFencing {
     }
 
     /** Notes that the controller acts on a candidate. Returns true the first time in this period of silence. */
-    public boolean begin(int suspect, Reachability view, long nowMs) {
+    public boolean begin(int suspect, boolean isLeader, Reachability view, long nowMs) {
         Reachability.Broker broker = view.brokers().get(suspect);
         if (isUnderWay(suspect, broker, nowMs)) {
             return false;
         }
-        decisions.put(suspect, new Decision(broker.epoch(), broker.rack(), nowMs));
+        long fenceAtMs = isLeader ? nowMs + LEADER_DELAY_MS : nowMs;
+        decisions.put(suspect, new Decision(broker.epoch(), broker.rack(), nowMs, fenceAtMs));
         return true;
+    }
+
+    /** True once a candidate, for which {@link #begin} has been called, is to be fenced. */
+    public boolean isDue(int suspect, long nowMs) {
+        return nowMs >= decisions.get(suspect).fenceAtMs;
     }
 
     private boolean isUnderWay(int suspect, Reachability.Broker broker, long nowMs) {

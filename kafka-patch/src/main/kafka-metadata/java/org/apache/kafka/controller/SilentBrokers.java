@@ -3,6 +3,7 @@ package org.apache.kafka.controller;
 
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.common.TopicIdPartition;
 
 import io.rackspan.failover.EarlyFencing;
 import io.rackspan.failover.Reachability;
@@ -27,15 +28,15 @@ final class SilentBrokers {
     private final ReplicationControlManager partitions;
     private final ConfigurationControlManager configs;
     private final LeaderMoves moves;
-    private final Runnable onFenced;
+    private final Runnable onDecision;
 
     SilentBrokers(ClusterControlManager brokers, ReplicationControlManager partitions,
-                  ConfigurationControlManager configs, Runnable onFenced) {
+                  ConfigurationControlManager configs, Runnable onDecision) {
         this.brokers = brokers;
         this.partitions = partitions;
         this.configs = configs;
         this.moves = new LeaderMoves(partitions);
-        this.onFenced = onFenced;
+        this.onDecision = onDecision;
     }
 
     /** The records of the next step, which must be applied before the one after it. Empty if nothing is to be done. */
@@ -45,16 +46,19 @@ final class SilentBrokers {
             ? candidates.stream().filter(broker -> !risksUncleanElection(broker, candidates)).toList() : List.of();
         List<ApiMessageAndVersion> records = new ArrayList<>();
         for (int broker : silent) {
-            if (fencing.begin(broker, view, nowMs)) {
+            List<TopicIdPartition> led = moves.ledBy(broker);
+            if (fencing.begin(broker, !led.isEmpty(), view, nowMs)) {
+                onDecision.run();
                 LOG.info("Broker {} in rack {} has been silent for at least {} ms, and brokers in other racks confirm "
                     + "it. Fencing it early.", broker, view.rack(broker), view.settings().timeoutMs());
             }
-            moves.ledBy(broker).forEach(id -> moves.move(id, silent, view::isHeard).ifPresent(records::add));
+            led.forEach(id -> moves.move(id, silent, view::isHeard).ifPresent(records::add));
         }
-        if (records.isEmpty() && !silent.isEmpty()) {
-            partitions.handleBrokerFenced(silent.get(0), records);
-            brokers.heartbeatManager().fence(silent.get(0));
-            onFenced.run();
+        if (records.isEmpty()) {
+            silent.stream().filter(broker -> fencing.isDue(broker, nowMs)).findFirst().ifPresent(broker -> {
+                partitions.handleBrokerFenced(broker, records);
+                brokers.heartbeatManager().fence(broker);
+            });
         }
         return records;
     }
