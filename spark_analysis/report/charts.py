@@ -19,6 +19,7 @@ from matplotlib.ticker import LogLocator, MaxNLocator
 # Stand-in colours, replaced by CSS variables in the SVG text.
 INK, GRID, SHADE, MARK = "#010101", "#020202", "#030303", "#040404"
 SERIES = [f"#0505{n:02x}" for n in range(10, 18)]
+_LABEL_WIDTH = 0.09  # of a peak's label, as a share of the time axis
 VARIABLES = {
     INK: "var(--ink)",
     GRID: "var(--grid)",
@@ -150,10 +151,26 @@ def _fates(axis: Any, rows: Sequence[dict[str, Any]], names: Sequence[str], widt
     axis.set_title("records by outcome, counted when the response arrives")
     axis.set_ylabel("records/s")
     limit = rate_limit(bottom)
-    for at, value in zip(x, bottom, strict=True):
-        if value > limit:  # the answers that had waited for the end of an outage
-            axis.annotate(f"{value:,.0f}/s", (at, limit), (4, -10), textcoords="offset points", fontsize=9, color=INK)
+    for bucket, value in peaks(bottom, limit):  # the answers that had waited for the end of an outage
+        axis.annotate(
+            f"{value:,.0f}/s",
+            ((bucket + 1) * width, limit),
+            (3, -10),
+            textcoords="offset points",
+            fontsize=9,
+            color=INK,
+        )
     axis.set_ylim(0, limit)
+
+
+def peaks(totals: Sequence[float], limit: float) -> list[tuple[int, float]]:
+    """The last bucket and the highest total of each group above the limit that has room for only one label."""
+    found: list[tuple[int, float]] = []
+    for bucket, total in enumerate(totals):
+        if total > limit:
+            is_close = found and bucket - found[-1][0] <= max(1, _LABEL_WIDTH * len(totals))
+            found.append((bucket, max(total, found.pop()[1]) if is_close else total))
+    return found
 
 
 def rate_limit(totals: Sequence[float]) -> float:

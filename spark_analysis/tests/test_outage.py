@@ -116,3 +116,9 @@ def test_rare_outcomes_are_drawn_as_one_and_none_is_skipped() -> None:
     rows.append({"bucket": 0, "outcome": "OK", "cause": "", "records": 1})
     assert charts.fate_names(rows) == ["OK", "E0", "E1", "E2", "E3", "other outcomes"]
     assert charts.fate_names(rows[3:]) == ["OK", "E3", "E4", "E5", "E6", "E7"]
+
+
+def test_peaks_that_are_close_together_share_a_label() -> None:
+    totals = [10.0] * 100
+    totals[20], totals[21], totals[24], totals[70] = 400, 150, 200, 300
+    assert charts.peaks(totals, 33) == [(24, 400), (70, 300)]
