@@ -23,6 +23,8 @@ from harness.benchmark.workload import BlockFault, Limits, Ramp, Workload
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.progress import Progress
 from harness.common.wait import pause
+from harness.distribution.known_settings import known_settings
+from harness.distribution.locate import find
 from harness.faults.process import nodes_down
 from harness.recording import awaited_sets, electable_sets, follower_fetches
 from harness.run_folder.run_folder import RunFolder
@@ -116,10 +118,10 @@ def cluster_spec(
     stem = workload.cluster.name if "name" in workload.cluster.model_fields_set else workload.name
     changes: dict[str, Any] = {"name": f"bench-{number}-{stem}"[:40].rstrip("-"), "distribution": distribution}
     changes["broker"] = {**workload.cluster.broker, **(broker or {})}
-    if distribution != "stock" and workload.fault is not None and workload.fault.how == "pause":
+    if workload.fault is not None and workload.fault.how == "pause":
         # A block is valid only if the paused follower stays in the ISR.
-        unset = {name: value for name, value in TIMEOUTS_ONLY.items() if name not in workload.cluster.settings}
-        changes["broker"] = unset | changes["broker"]
+        unset = known_settings(find(distribution)).keys() - workload.cluster.settings.keys()
+        changes["broker"] = {name: value for name, value in TIMEOUTS_ONLY.items() if name in unset} | changes["broker"]
     if level is not None:
         changes["features"] = workload.cluster.features | at_level(level)["features"]
     if workload.oracle:

@@ -15,6 +15,7 @@ from harness.benchmark.validity import late, reasons, saturated
 from harness.benchmark.workload import Ramp, Workload
 from harness.cli.run import comparisons
 from harness.common.errors import RackspanError
+from harness.distribution.locate import find
 from harness.recording import awaited_sets, follower_fetches
 from harness.spec.cluster_spec import ClusterSpec
 from harness.spec.topology import plan
@@ -235,6 +236,7 @@ def test_a_paused_follower_is_kept_in_the_isr_unless_the_workload_decides() -> N
     assert cluster_spec(paused, "rackspan", None, 0).broker[name] == "false"
     assert cluster_spec(paused, "rackspan", None, 0, {name: "true"}).broker[name] == "true"
     assert name not in cluster_spec(paused, "stock", None, 0).broker
+    assert name not in cluster_spec(paused, str(find("stock").home), None, 0).broker
     assert name not in cluster_spec(workload.load("quiet"), "rackspan", None, 0).broker
 
 
