@@ -35,7 +35,7 @@ TRIAL_RATE = 20.0
 # As many rounds as a verdict needs, and as many records as a p99 needs.
 SHORT_ROUNDS, SHORT_SECONDS, SHORT_WARMUP = 6, 4.0, 15.0
 # Seconds of warm-up in turns that suffice without the optimizing compiler.
-QUICK_TURNS = 12.0
+QUICK_TURNS = 30.0
 # Seconds of warm-up of all modes at once, and rounds that may replace invalid ones.
 QUICK_WARMUP, SPARE_ROUNDS = 4.0, 2
 # The far rack gets its 10,000 records per mode from a higher rate. One producer needs only enough for a median.
