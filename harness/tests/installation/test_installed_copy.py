@@ -27,9 +27,14 @@ PATCH = """\
 
 
 @pytest.fixture(scope="module")
-def installed(tmp_path_factory):
+def wheel(tmp_path_factory):
+    return build_wheel(tmp_path_factory.mktemp("wheel"))
+
+
+@pytest.fixture(scope="module")
+def installed(wheel, tmp_path_factory):
     copy = InstalledCopy(tmp_path_factory.mktemp("user"))
-    copy.install(build_wheel(tmp_path_factory.mktemp("wheel")))
+    copy.install(wheel)
     before = copy.installed_files()
     yield copy
     copy.run("rackspan", "down", "--all")
@@ -48,9 +53,13 @@ def test_the_main_job_writes_into_the_current_folder(installed):
     assert {path.name for path in installed.work.iterdir()} == {"build", "results", "runs"}
 
 
-def test_a_test_of_the_user_runs_on_real_brokers(installed):
+def write_documented_test(folder):
     page = (project_root() / "docs" / "own-work.md").read_text()
-    (installed.work / "own_test.py").write_text(page.split("```python")[1].split("```")[0])
+    (folder / "own_test.py").write_text(page.split("```python")[1].split("```")[0])
+
+
+def test_a_test_of_the_user_runs_on_real_brokers(installed):
+    write_documented_test(installed.work)
     assert succeed(installed, "test", "own_test.py").startswith("1 passed, 0 failed")
     done = installed.run("ducktape", "--cluster", CLUSTER, "--results-root", "plain", "own_test.py")
     assert done.returncode == 0, done.stdout + done.stderr
@@ -80,6 +89,21 @@ def test_a_custom_broker_has_its_patch_and_its_name(installed):
     succeed(installed, "up", "--racks", "a:1", "--controllers", "1", "--distribution", "acme")
     version = succeed(installed, "exec", "a1", "--", "kafka-topics.sh", "--version")
     assert "patched by its user" in version and label in version
+
+
+@pytest.mark.parametrize("installer", [("pipx", "install"), ("uv", "tool", "install")], ids=["pipx", "uv"])
+def test_a_tool_installer_gives_a_command_that_runs_tests_and_spark(installed, wheel, installer, tmp_path):
+    """These installers put only `rackspan` on the path. The home folder is shared, so Kafka is not built again."""
+    tools = InstalledCopy(tmp_path)
+    tools.install(installer[0])
+    tools.home = installed.home
+    done = tools.run(*installer, wheel, PIPX_BIN_DIR=str(tmp_path), UV_TOOL_BIN_DIR=str(tmp_path))
+    assert done.returncode == 0, done.stderr
+    write_documented_test(tools.work)
+    history = project_root() / "spark_analysis" / "tests" / "data" / "soak-cycle"
+    for arguments in (("test", "own_test.py"), ("check", history, "--out", "checked")):
+        done = tools.run(tmp_path / "rackspan", *arguments)
+        assert done.returncode == 0, done.stderr
 
 
 def test_a_git_url_installs_the_same_files(installed, tmp_path):
