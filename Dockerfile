@@ -12,7 +12,7 @@ COPY . /opt/kafka
 RUN set -e; for folder in /etc/kafka/secrets /var/lib/kafka/data /mnt/shared/config /opt/kafka/logs; do \
     mkdir -p $folder; chown 1000:0 $folder; chmod 775 $folder; done
 # Testcontainers starts the node through the official image's path.
-RUN mkdir -p /etc/kafka/docker && ln -s /opt/kafka/docker/entrypoint.sh /etc/kafka/docker/run
+RUN mkdir -p /etc/kafka/docker && ln -sf /opt/kafka/docker/entrypoint.sh /etc/kafka/docker/run
 ENV PATH=/opt/kafka/bin:$PATH
 VOLUME ["/etc/kafka/secrets", "/var/lib/kafka/data", "/mnt/shared/config"]
 EXPOSE 9092
