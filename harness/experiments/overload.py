@@ -1,0 +1,179 @@
+"""Early fencings and rejected writes in a cluster that is overloaded but healthy.
+
+    python -m harness.experiments.overload [--seconds 1800] [--busy-processes COUNT] [--seed 1] [--json FILE]
+
+The CPUs are saturated, every link between racks loses 1 % of its packets, brokers pause for up to 500 ms and the
+controller for up to 5 s. Timeouts are Kafka's defaults. The producer does not retry, so every rejection is counted.
+Needs network namespaces.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import random
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+from collections import Counter
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from dataclasses import asdict, dataclass
+from functools import partial
+from itertools import combinations
+from pathlib import Path
+from typing import Any
+
+from harness.admin.topics import Topics
+from harness.benchmark.cpu_usage import CpuTicks
+from harness.benchmark.load_clients import resident_of
+from harness.cluster.kafka_cluster import KafkaCluster
+from harness.cluster.node import KafkaNode
+from harness.common import markdown
+from harness.common.process_tree import end_on_signals, end_with_parent
+from harness.common.wait import pause
+from harness.experiments.failover_faults import FAULTS, OURS, spec
+from harness.experiments.printed_table import print_table
+from harness.load.command import Produce
+from harness.load.records import read_acks
+from harness.recording.metrics import scrape, total
+
+TOPIC, RATE, LOSS = "orders", 20, "1%"
+# By role: the longest pause, and the range of the times between two pauses of a node, in seconds.
+PAUSES = {"brokers": (0.5, (1.0, 9.0)), "controllers": (5.0, (10.0, 50.0))}
+_CONTROLLER, _BROKER = "kafka_controller_KafkaController_", "kafka_server_ReplicaManager_"
+_PROGRESS_S = 60
+
+
+@dataclass(frozen=True)
+class Outcome:
+    """What a run did to the cluster, and how the cluster reacted. `records` counts the records by result."""
+
+    seconds: int
+    cpu_busy: float
+    pauses: dict[str, int]
+    early_fencings: int
+    handovers: int
+    early_removals: int
+    records: dict[str, int]
+
+    @property
+    def failed_records(self) -> int:
+        """The number of records that were not acknowledged."""
+        return sum(count for result, count in self.records.items() if result != "OK")
+
+    def table(self) -> str:
+        """The outcome as a Markdown table."""
+        rows = [
+            ("seconds", f"{self.seconds:,}"),
+            ("CPUs busy", f"{self.cpu_busy:.0%}"),
+            *((f"pauses of {role}", f"{count:,}") for role, count in self.pauses.items()),
+            ("early fencings (goal 0)", str(self.early_fencings)),
+            ("handovers (goal 0)", str(self.handovers)),
+            ("early ISR removals", f"{self.early_removals:,}"),
+            ("records acknowledged", f"{self.records.get('OK', 0):,}"),
+            ("records not acknowledged (goal 0)", f"{self.failed_records:,}"),
+        ]
+        return markdown.table(("measure", "value"), rows, right=[1])
+
+
+def run(seconds: int, busy_processes: int, seed: int) -> Outcome:
+    """Starts a cluster and overloads it for that long. Raises RackspanError."""
+    measured = spec(FAULTS["follower-paused"], OURS).model_copy(update={"name": "overload", "metrics": True})
+    with (
+        KafkaCluster.running(measured) as cluster,
+        tempfile.TemporaryDirectory(prefix="rackspan-overload-") as folder,
+        resident_of(cluster) as resident,
+    ):
+        Topics(cluster.bootstrap).create(TOPIC, [[1, 2, 3], [2, 3, 1], [3, 1, 2]] * 2)
+        cluster.wait_in_sync()
+        produce = Produce(
+            "writer",
+            cluster.bootstrap,
+            TOPIC,
+            Path(folder, "records"),
+            RATE,
+            2 * seconds + 600,
+            retries=0,
+            control=True,
+            idempotence=False,
+        )
+        with resident.run(produce.args(), Path(folder, "writer.log")) as producer:
+            producer.wait_line("started", 120)
+            before = CpuTicks.now()
+            pauses = _overload(cluster, seconds, busy_processes, seed)
+            cpu_busy = before.until(CpuTicks.now())["cpu_busy"]
+            producer.stop(120)
+        samples = [sample for node in cluster.select("all") for sample in scrape(node.node)]
+        return Outcome(
+            seconds,
+            cpu_busy,
+            pauses,
+            int(total(samples, _CONTROLLER + "EarlyFencingCount")),
+            int(total(samples, _CONTROLLER + "IsolatedLeaderHandoverCount")),
+            int(total(samples, _BROKER + "EarlyIsrRemovalsPerSec_total")),
+            dict(Counter(read_acks(produce.out)["result"].to_pylist())),
+        )
+
+
+def _overload(cluster: KafkaCluster, seconds: int, busy_processes: int, seed: int) -> dict[str, int]:
+    """Applies all disturbances for that long, and returns the number of pauses by role."""
+    for one, other in combinations(sorted({node.rack for node in cluster.plan.nodes}), 2):
+        cluster.links.set_loss(one, other, LOSS)
+    ended = threading.Event()
+    with ExitStack() as stack:
+        for _ in range(busy_processes):
+            command = [sys.executable, "-c", "while True: pass"]
+            busy = subprocess.Popen(command, preexec_fn=partial(end_with_parent, signal.SIGKILL))
+            stack.enter_context(busy)
+            stack.callback(busy.kill)
+        pool = stack.enter_context(ThreadPoolExecutor(len(cluster.plan.nodes)))
+        stack.callback(ended.set)
+        counts = {
+            role: [pool.submit(_pause_repeatedly, node, role, seed, ended) for node in cluster.select(role)]
+            for role in PAUSES
+        }
+        for passed in range(0, seconds, _PROGRESS_S):
+            print(f"overloaded for {passed} of {seconds} s", file=sys.stderr)
+            pause(min(_PROGRESS_S, seconds - passed))
+    return {role: sum(count.result() for count in of_role) for role, of_role in counts.items()}
+
+
+def _pause_repeatedly(node: KafkaNode, role: str, seed: int, ended: threading.Event) -> int:
+    drawn, count = random.Random(f"{seed}-{node.name}"), 0
+    longest, between = PAUSES[role]
+    while not ended.wait(drawn.uniform(*between)):
+        try:
+            count += node.signal(signal.SIGSTOP)
+            ended.wait(drawn.uniform(0, longest))
+        finally:
+            node.signal(signal.SIGCONT)
+    return count
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Runs the experiment, prints the table and returns the exit code."""
+    end_on_signals()
+    parser = argparse.ArgumentParser(prog="python -m harness.experiments.overload", description=__doc__)
+    parser.add_argument("--seconds", type=int, default=1800)
+    parser.add_argument(
+        "--busy-processes", type=int, default=os.cpu_count() or 1, metavar="COUNT", help="default: one for each CPU"
+    )
+    parser.add_argument("--seed", type=int, default=1, help="of the pauses")
+    parser.add_argument("--json", type=Path, metavar="FILE", help="write the outcome to this file")
+    options = parser.parse_args(arguments)
+    if options.seconds < 1 or options.busy_processes < 0:
+        parser.error("--seconds must be at least 1, and --busy-processes at least 0")
+
+    def measured() -> tuple[dict[str, Any], str]:
+        outcome = run(options.seconds, options.busy_processes, options.seed)
+        return asdict(outcome), outcome.table()
+
+    return print_table(measured, options.json)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
