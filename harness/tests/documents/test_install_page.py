@@ -79,8 +79,7 @@ def test_first_cluster_requires_two_racks(tmp_path: Path) -> None:
             return listed.count("isFenced: false") == len(RACKS) or Pending(listed[:200])
 
         wait_for("three brokers", brokers_serve, 300, every=2, do=f"read the logs in {tmp_path}")
-        done = subprocess.run(
-            ["bash", "-ec", _localize(check, addresses)], cwd=home, env=env, capture_output=True, text=True, check=False
-        )
+        verbose = _localize(check, addresses).replace("kafka-racks.sh status", "kafka-racks.sh status --verbose")
+        done = subprocess.run(["bash", "-ec", verbose], cwd=home, env=env, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     assert re.search(r"^orders +1 +2 +2 +3 ", done.stdout, re.MULTILINE), done.stdout

@@ -165,7 +165,7 @@ def test_a_broken_class_is_named_and_outcomes_are_remembered(home: Path, tmp_pat
     assert row["patched"]["failed"] > 0
     said = f"{KERBEROS}.testParse(): passes on stock, fails on patched: Malformed Kerberos name: "
     assert any(e.startswith(said) for e in row["errors"]), row["errors"]
-    assert row["errors"][0] in ran.stderr and "retrying KerberosNameTest: " in ran.stderr
+    assert row["errors"][0] in ran.stderr and f"retrying {KERBEROS}: " in ran.stderr
     good = rackspan(*verify, "KerberosNameTest", home=home, seconds=900)
     assert good.returncode == 0 and "0 known difference(s), 0 unexplained" in good.stdout
     again = rackspan(*verify, "KerberosNameTest", home=home, seconds=900)
