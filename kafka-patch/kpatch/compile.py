@@ -9,12 +9,13 @@ import shutil
 import subprocess
 import time
 from collections.abc import Callable, Collection, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from kpatch import paths, upstream
 from kpatch.errors import KpatchError
 from kpatch.git import git
+from kpatch.resident import Compile
 
 Progress = Callable[[str], None]
 _INSTALL = "Install a JDK 17: apt-get install openjdk-17-jdk-headless"
@@ -26,11 +27,12 @@ _MANY_SOURCES = 50  # From here on, scalac runs long enough to gain from the opt
 
 @dataclass(frozen=True)
 class Tools:
-    """The compilers: a JDK's javac and java, and the jars of scalac."""
+    """The compilers: a JDK's javac and java, and the jars of scalac. `resident` replaces their processes."""
 
     javac: str
     java: str
     scalac: tuple[Path, ...]
+    resident: Compile | None = None
 
 
 def tools() -> Tools:
@@ -84,6 +86,7 @@ def compile_tree(
     complete: bool,
     progress: Progress,
     own: Collection[Path] | None = None,
+    resident: Compile | None = None,
 ) -> None:
     """Compiles a source tree into `out/<artifact>/`.
 
@@ -91,7 +94,7 @@ def compile_tree(
     the official classes. `own`: files of our own classes, all of them if None. Fails on the first compiler error with
     the compiler's own text.
     """
-    tool = tools()
+    tool = replace(tools(), resident=resident)
     official = upstream.runtime()
     changed = touched(tree)
     shutil.rmtree(out, ignore_errors=True)
@@ -126,13 +129,8 @@ def _compile_module(
     scala = [p for p in sources if p.suffix == ".scala"]
     if scala:
         # scalac reads the Java sources of a mixed module for their signatures; javac then compiles them.
-        jvm = ["-Xss8m", "-Xmx3g", *(_BRIEF if len(scala) < _MANY_SOURCES else ())]
-        _run(
-            module.artifact,
-            [tool.java, *jvm, "-cp", _join(tool.scalac), "scala.tools.nsc.Main", "-nobootcp"],
-            ["-cp", _join(path), "-d", target, "-nowarn", *_scalac_options(module)],
-            [*scala, *java],
-        )
+        options = ["-nobootcp", "-cp", _join(path), "-d", target, "-nowarn", *_scalac_options(module)]
+        _run(tool, module.artifact, "scalac", options, [*scala, *java])
     _javac(tool, module.artifact, module.release, target, path, ["-nowarn"], java)
     # Ours once more under the strict rules; upstream's own sources do not pass them.
     _javac(tool, module.artifact, module.release, target, path, _STRICT, ours)
@@ -148,7 +146,7 @@ def _javac(
     sources: list[Path],
 ) -> None:
     options = ["-proc:none", "-g", "--release", release, "-encoding", "UTF-8", "-d", target, "-cp", _join(path), *more]
-    _run(what, [tool.javac, *(f"-J{flag}" for flag in _BRIEF)], options, sources)
+    _run(tool, what, "javac", options, sources)
 
 
 def _scalac_options(module: upstream.Module) -> list[object]:
@@ -160,12 +158,20 @@ def _join(path: Iterable[Path]) -> str:
     return os.pathsep.join(str(p) for p in path)
 
 
-def _run(what: str, command: list[str], options: list[object], sources: list[Path]) -> None:
+def _run(tool: Tools, what: str, compiler: str, options: list[object], sources: list[Path]) -> None:
     if not sources:
         return
-    done = subprocess.run(
-        [*command, *map(str, options), *map(str, sources)], capture_output=True, text=True, check=False
-    )
-    if done.returncode:
-        observed = (done.stderr + done.stdout).strip()
-        raise KpatchError(f"{what} does not compile", observed[-6000:], "Correct the sources in the work tree")
+    arguments = [*map(str, options), *map(str, sources)]
+    code, text = tool.resident(compiler, arguments) if tool.resident else _in_new_process(tool, compiler, arguments)
+    if code:
+        raise KpatchError(f"{what} does not compile", text.strip()[-6000:], "Correct the sources in the work tree")
+
+
+def _in_new_process(tool: Tools, compiler: str, arguments: Sequence[str]) -> tuple[int, str]:
+    if compiler == "javac":
+        command = [tool.javac, *(f"-J{flag}" for flag in _BRIEF)]
+    else:
+        brief = _BRIEF if sum(word.endswith(".scala") for word in arguments) < _MANY_SOURCES else ()
+        command = [tool.java, "-Xss8m", "-Xmx3g", *brief, "-cp", _join(tool.scalac), "scala.tools.nsc.Main"]
+    done = subprocess.run([*command, *arguments], capture_output=True, text=True, check=False)
+    return done.returncode, done.stderr + done.stdout

@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from kpatch import compile as compiler
-from kpatch import paths, series, upstream, worktree
+from kpatch import paths, resident, series, upstream, worktree
 from kpatch.errors import KpatchError
 from kpatch.git import git
 
@@ -25,19 +25,23 @@ def check(up: upstream.Upstream, sources: dict[str, Path], out: Path, say: compi
     worktree.import_base(tree, up, sources)
     own = [file for module in up.modules for file in sorted(module.own.rglob("*.java"))]
     names = series.read_series(paths.PATCHES)
-    for name in names:
-        text = (paths.PATCHES / name).read_text()
-        worktree.apply_patch(tree, series.parse(name, text), text)
-        chosen = needed(_added(tree), own)
-        try:
-            compiler.compile_tree(tree, out / "classes", up, complete=False, progress=say, own=chosen)
-        except KpatchError as e:
-            raise KpatchError(
-                f"the series does not compile up to {name}",
-                str(e),
-                "Move the code that it needs from later patches into it, or move it after them",
-            ) from e
-        say(f"{name}: compiles, with {len(chosen)} of {len(own)} Rackspan classes")
+    tool = compiler.tools()
+    with resident.compilers(tool.java, tool.scalac) as warm:
+        for name in names:
+            text = (paths.PATCHES / name).read_text()
+            worktree.apply_patch(tree, series.parse(name, text), text)
+            chosen = needed(_added(tree), own)
+            try:
+                compiler.compile_tree(
+                    tree, out / "classes", up, complete=False, progress=say, own=chosen, resident=warm
+                )
+            except KpatchError as e:
+                raise KpatchError(
+                    f"the series does not compile up to {name}",
+                    str(e),
+                    "Move the code that it needs from later patches into it, or move it after them",
+                ) from e
+            say(f"{name}: compiles, with {len(chosen)} of {len(own)} Rackspan classes")
     return len(names)
 
 
