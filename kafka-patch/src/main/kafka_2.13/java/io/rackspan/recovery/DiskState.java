@@ -14,7 +14,11 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Proves that a broker lost no written data over a restart. The page cache outlives a process, so a crash loses nothing
@@ -29,6 +33,7 @@ public final class DiskState {
 
     private static final Logger LOG = LoggerFactory.getLogger(DiskState.class);
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
+    private static final Pattern DIRECTORY_ID = Pattern.compile(" ([\\w-]{22})\\{");
 
     private final Map<String, Uuid> directories;
     private final Path bootId;
@@ -74,6 +79,21 @@ public final class DiskState {
                 LOG.warn("Cannot delete {} in {}: {}. Delete it before you start this broker again.", FILE_NAME,
                     directory, e.toString());
             }
+        }
+    }
+
+    /** True if the previous incarnation had a log directory that this one lacks. */
+    boolean isDirectoryMissing() {
+        Set<String> present = directories.values().stream().map(Uuid::toString).collect(Collectors.toSet());
+        return directories.keySet().stream().flatMap(DiskState::formerIds).anyMatch(id -> !present.contains(id));
+    }
+
+    private static Stream<String> formerIds(String directory) {
+        try {
+            return DIRECTORY_ID.matcher(Files.readString(Path.of(directory, FILE_NAME))).results()
+                .map(match -> match.group(1));
+        } catch (IOException e) {
+            return Stream.empty();
         }
     }
 

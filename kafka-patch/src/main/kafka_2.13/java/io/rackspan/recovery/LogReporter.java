@@ -53,8 +53,13 @@ public final class LogReporter implements MetadataPublisher {
     private final Supplier<Map<String, Uuid>> directories;
     private final Function<TopicPartition, UnifiedLog> logs;
     private final boolean cleanStart;
-    private final boolean logsAreMissing;
     private final Runnable heartbeatNow;
+
+    /**
+     * Makes the controller treat a clean shutdown as unclean. It cannot see a removed directory by itself, because a
+     * broker that waits to register already assigns new, empty logs under the epoch of its previous incarnation.
+     */
+    private volatile boolean logsAreMissing;
 
     /** What the previous incarnation left in the log directories; null once the logs have been checked against it. */
     private volatile Checkpoints checkpoints;
@@ -77,9 +82,11 @@ public final class LogReporter implements MetadataPublisher {
         this.cleanStart = cleanStart;
         this.heartbeatNow = heartbeatNow;
         this.checkpoints = new Checkpoints(directories.get().keySet());
-        this.logsAreMissing = cleanStart && checkpoints.areLogsMissing();
-        if (logsAreMissing) {
-            DiskState.invalidate(directories.get().keySet());
+        if (cleanStart && checkpoints.areLogsMissing()) {
+            noteLoss();
+        } else {
+            // The state files stay, so that the next start notices it too if this one fails.
+            logsAreMissing = cleanStart && new DiskState(directories.get()).isDirectoryMissing();
         }
     }
 
@@ -87,9 +94,14 @@ public final class LogReporter implements MetadataPublisher {
     public void checkRecoveredLogs(MetadataImage image) {
         if (checkpoints.isAnyLogTruncated(logs) || lacksLog(image)) {
             LOG.info("A log is missing or ends before its high watermark. This broker may have lost data.");
-            DiskState.invalidate(directories.get().keySet());
+            noteLoss();
         }
         checkpoints = null;
+    }
+
+    private void noteLoss() {
+        logsAreMissing = cleanStart;
+        DiskState.invalidate(directories.get().keySet());
     }
 
     /** Call it after log recovery and registration, before the broker asks to be unfenced. */
