@@ -32,6 +32,22 @@ class LogDirectories(RackTest):
             writers.wait_writable()
             writers.finish()
 
+    def test_a_log_is_cut_after_a_clean_shutdown(self) -> None:
+        """The broker registers before it loads its logs, so it has to notice the loss in the files."""
+        with self.racks(self.spec("a:1,b:1", settings=acks.CALM), outages.ALLOWED, shared=False) as kafka:
+            writers = Writers(self, kafka)
+            writers.add("orders", [[1, 2]], "all", **TWO_SITES)
+            writers.wait_writable()
+            outages.crash(kafka, "b1")
+            kafka.kafka.stop("a1")
+            node = kafka.node("a1")
+            node.host.run(["sh", "-c", f"truncate --size 0 {shlex.quote(node.data_dir)}/orders-0/*.log"])
+            kafka.kafka.start("a1")
+            outages.expect_no_leader(kafka, "orders")
+            kafka.kafka.start("b1")
+            writers.wait_writable()
+            writers.finish()
+
     def test_one_of_two_directories_is_lost(self) -> None:
         """The second directory is replaced after a crash. Later it is removed from log.dirs after a clean shutdown."""
         with self.racks(self.spec("a:2,b:1", settings=acks.CALM), outages.ALLOWED, shared=False) as kafka:

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.recovery;
 
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
@@ -11,8 +14,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -31,9 +38,15 @@ final class CheckpointsTest {
     @BeforeEach
     void stopCleanly() throws IOException {
         Files.createDirectory(directory.resolve("orders-0"));
-        Files.createFile(directory.resolve(SEGMENT));
+        Files.write(directory.resolve(SEGMENT), batch(0));
+        Files.write(directory.resolve(SEGMENT), batch(5), StandardOpenOption.APPEND);
         Files.writeString(directory.resolve(Checkpoints.RECOVERY_POINTS), "0\n1\norders 0 10\n");
         Files.writeString(directory.resolve(Checkpoints.HIGH_WATERMARKS), "0\n1\norders 0 10\n");
+    }
+
+    private static byte[] batch(long baseOffset) {
+        SimpleRecord[] five = Collections.nCopies(5, new SimpleRecord(new byte[1])).toArray(SimpleRecord[]::new);
+        return Utils.toArray(MemoryRecords.withRecords(baseOffset, Compression.NONE, five).buffer());
     }
 
     private Checkpoints checkpoints() {
@@ -51,6 +64,30 @@ final class CheckpointsTest {
     void aDeletionIsNoticed(String deleted) throws IOException {
         assertFalse(checkpoints().areLogsMissing());
         Utils.delete(directory.resolve(deleted).toFile());
+        assertTrue(checkpoints().areLogsMissing());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSegmentThatLostAnyNumberOfBytesIsNoticed(boolean isIndexed) throws IOException {
+        if (isIndexed) {
+            Files.write(directory.resolve(SEGMENT.replace(".log", ".index")),
+                ByteBuffer.allocate(8).putInt(9).putInt(batch(0).length).array());
+        }
+        assertFalse(checkpoints().areLogsMissing());
+        byte[] whole = Files.readAllBytes(directory.resolve(SEGMENT));
+        for (int length = 0; length < whole.length; length++) {
+            Files.write(directory.resolve(SEGMENT), Arrays.copyOf(whole, length));
+            assertTrue(checkpoints().areLogsMissing(), length + " bytes");
+        }
+    }
+
+    @Test
+    void onlyTheNewestSegmentDecides() throws IOException {
+        Files.writeString(directory.resolve(Checkpoints.RECOVERY_POINTS), "0\n1\norders 0 15\n");
+        Path newest = Files.createFile(directory.resolve("orders-0/00000000000000000015.log"));
+        assertFalse(checkpoints().areLogsMissing());
+        Files.delete(newest);
         assertTrue(checkpoints().areLogsMissing());
     }
 

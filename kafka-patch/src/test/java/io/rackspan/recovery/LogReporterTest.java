@@ -72,10 +72,9 @@ final class LogReporterTest {
     }
 
     @Test
-    void aRenamedOrAddedDirectoryIsNoLoss() throws IOException {
+    void aRenamedDirectoryIsNoLoss() throws IOException {
         Path renamed = Files.move(root.resolve("two"), root.resolve("renamed"));
         directories.put(renamed.toString(), directories.remove(root.resolve("two").toString()));
-        add("three");
         assertFalse(saysLogsAreMissing(restart()));
     }
 

@@ -5,7 +5,6 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.storage.internals.checkpoint.OffsetCheckpointFile;
 import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
-import org.apache.kafka.storage.internals.log.LogFileUtils;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import org.slf4j.Logger;
@@ -41,13 +40,14 @@ final class Checkpoints {
         this.highWatermarks = read(HIGH_WATERMARKS);
     }
 
-    /** After a clean shutdown, which lists every log in the recovery points: true if a log with records is gone. */
+    /** After a clean shutdown, which stores every log end as a recovery point: true if a log is gone or shorter. */
     boolean areLogsMissing() {
         if (directories.stream().anyMatch(directory -> new File(directory, RECOVERY_POINTS).length() == 0)) {
             return true;
         }
         return read(RECOVERY_POINTS).map(points -> points.entrySet().stream()
-            .anyMatch(point -> point.getValue() > 0 && !hasSegment(point.getKey()))).orElse(true);
+            .anyMatch(point -> point.getValue() > 0 && endOffset(point.getKey()) < point.getValue()))
+            .orElse(true);
     }
 
     /** True if a recovered log ends before its checkpointed high watermark. */
@@ -58,11 +58,9 @@ final class Checkpoints {
         })).orElse(true);
     }
 
-    private boolean hasSegment(TopicPartition partition) {
-        return directories.stream()
-            .map(directory -> new File(directory, UnifiedLog.logDirName(partition))
-                .list((folder, name) -> name.endsWith(LogFileUtils.LOG_FILE_SUFFIX)))
-            .anyMatch(segments -> segments != null && segments.length > 0);
+    private long endOffset(TopicPartition partition) {
+        return directories.stream().map(directory -> new File(directory, UnifiedLog.logDirName(partition)))
+            .mapToLong(SegmentFiles::endOffset).max().orElse(-1);
     }
 
     private Optional<Map<TopicPartition, Long>> read(String name) {
