@@ -13,7 +13,7 @@ from kpatch import paths
 # Takes "javac" or "scalac" and the arguments; returns the exit code and the compiler's text.
 Compile = Callable[[str, Sequence[str]], tuple[int, str]]
 
-_SOURCE = paths.KAFKA_PATCH / "src/tools/java/io/rackspan/build/ResidentCompilers.java"
+_SOURCE = paths.KAFKA_PATCH / "src/tools/java/io/rackspan/compile/ResidentCompilers.java"
 
 
 @contextmanager

@@ -158,7 +158,7 @@ def test_paths_of_the_scripts_are_those_of_the_image() -> None:
         assert f":-{volume}}}" in script and f'"{volume}"' in dockerfile
     assert f"USER {image.USER}\n" in dockerfile and f"HEALTHCHECK {image.HEALTH}\n" in dockerfile
     assert f"{image.KAFKA}/docker/entrypoint.sh" == image.ENTRY and f'ENTRYPOINT ["{image.ENTRY}"]\n' in dockerfile
-    assert f"ln -s {image.ENTRY} {image.RUN}\n" in dockerfile
+    assert f"ln -sf {image.ENTRY} {image.RUN}\n" in dockerfile
 
 
 def test_kafka_takes_the_settings_of_the_compose_file(container: Container) -> None:

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rackspan.build;
+package io.rackspan.compile;
 
 import java.io.BufferedReader;
 import java.io.IOException;
