@@ -1,5 +1,7 @@
 """The resident compilers report like their own processes, and keep nothing from one compilation to the next."""
 
+from pathlib import Path
+
 import pytest
 
 from kpatch import compile, paths, resident
@@ -7,7 +9,7 @@ from kpatch import compile, paths, resident
 pytestmark = pytest.mark.skipif(not paths.ARTIFACTS.is_file(), reason="run gradle verifyArtifacts first")
 
 
-def test_a_member_that_was_removed_is_missed(tmp_path):
+def test_a_member_that_was_removed_is_missed(tmp_path: Path) -> None:
     tool = compile.tools()
     base, user = tmp_path / "Base.java", tmp_path / "User.scala"
     user.write_text("object User { val n: Int = Base.count() }")
@@ -23,7 +25,7 @@ def test_a_member_that_was_removed_is_missed(tmp_path):
         assert found == 1 and "Base.java:1" in text
 
 
-def test_a_jvm_that_cannot_start_fails_the_compilation():
+def test_a_jvm_that_cannot_start_fails_the_compilation() -> None:
     with resident.compilers(compile.tools().java, []) as run:
         code, text = run("javac", ["--version"])
     assert code == 1 and "scala.tools.nsc" in text and "ended with exit code 1" in text
