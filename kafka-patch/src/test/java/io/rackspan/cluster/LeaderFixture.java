@@ -187,12 +187,17 @@ final class LeaderFixture implements AutoCloseable {
 
     /** Creates the topic with one partition that broker 1 leads, all of these replicas in sync. */
     Partition lead(List<Integer> replicaIds, Map<String, String> topicConfig) {
+        creating(replicaIds, topicConfig).run();
+        return partition();
+    }
+
+    /** Begins to create that topic: the cache has it, and the result creates the partition. */
+    Runnable creating(List<Integer> replicaIds, Map<String, String> topicConfig) {
         List<ApiMessage> records = new ArrayList<>();
         records.add(new TopicRecord().setName(TOPIC).setTopicId(topicId));
         records.add(partitionRecord(topicId, 0, replicaIds));
         topicConfig.forEach((name, value) -> records.add(config(ConfigResource.Type.TOPIC, TOPIC, name, value)));
-        publish(records.toArray(ApiMessage[]::new));
-        return partition();
+        return publishing(records.toArray(ApiMessage[]::new));
     }
 
     Partition partition() {
@@ -331,11 +336,16 @@ final class LeaderFixture implements AutoCloseable {
 
     /** Produces one record to each of these partitions. That a request is answered twice is a fault. */
     CompletableFuture<Map<TopicPartition, PartitionResponse>> produceTo(int acks, AppendOrigin origin, long timeoutMs, TopicPartition... partitions) {
-        CompletableFuture<Map<TopicPartition, PartitionResponse>> answer = new CompletableFuture<>();
         Map<TopicIdPartition, MemoryRecords> records = new HashMap<>();
         for (TopicPartition partition : partitions)
             records.put(new TopicIdPartition(cache.getTopicId(partition.topic()), partition),
                 MemoryRecords.withRecords(Compression.NONE, new SimpleRecord("v".getBytes())));
+        return produce(acks, origin, timeoutMs, records);
+    }
+
+    CompletableFuture<Map<TopicPartition, PartitionResponse>> produce(
+        int acks, AppendOrigin origin, long timeoutMs, Map<TopicIdPartition, MemoryRecords> records) {
+        CompletableFuture<Map<TopicPartition, PartitionResponse>> answer = new CompletableFuture<>();
         replicas.appendRecords(timeoutMs, (short) acks, true, origin, CollectionConverters.asScala(records),
             responses -> {
                 Map<TopicPartition, PartitionResponse> answers = new HashMap<>();

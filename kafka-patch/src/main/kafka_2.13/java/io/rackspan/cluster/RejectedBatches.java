@@ -7,9 +7,6 @@ import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.storage.internals.log.ProducerStateEntry;
 
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-
 /**
  * Keeps the batches of an idempotent producer in order when a partition starts to accept writes again.
  *
@@ -22,8 +19,6 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>A retry does not follow the last rejected batch, so it reaches the log. A producer that has given up the first
  * batch learns of the gap one retry later.
- *
- * <p>Thread-safe without a lock: a broker handles the requests of one connection one at a time.
  */
 public final class RejectedBatches {
 
@@ -36,27 +31,13 @@ public final class RejectedBatches {
     /** A client's batch that has a producer id. Kafka's own class for it is in another package in each base version. */
     public record Batch(long producerId, short producerEpoch, int baseSequence, int lastSequence) { }
 
-    /** The last rejected batch of a producer. {@code following} counts the batches rejected only for their order. */
-    private record Rejection(short epoch, int nextSequence, int following, boolean forRacks, long timeMs) {
-
-        static Rejection of(Batch batch, int following, boolean forRacks, long timeMs) {
-            int next = batch.lastSequence() == Integer.MAX_VALUE ? 0 : batch.lastSequence() + 1;
-            return new Rejection(batch.producerEpoch(), next, following, forRacks, timeMs);
-        }
-
-        boolean blocks(Batch batch) {
-            return batch.producerEpoch() == epoch && batch.baseSequence() == nextSequence && following < MAX_FOLLOWING;
-        }
-    }
-
     private final RackGates gates;
-    private final Time time;
-    private final Map<Long, Rejection> byProducerId = new ConcurrentHashMap<>();
-    private volatile long nextExpiryMs;
+    /** By producer id. The cause is true if racks were missing, and false if replicas were. */
+    private final Rejections<Long, Boolean> rejections;
 
     public RejectedBatches(RackGates gates, Time time) {
         this.gates = gates;
-        this.time = time;
+        this.rejections = new Rejections<>(time);
     }
 
     /**
@@ -68,17 +49,14 @@ public final class RejectedBatches {
     public RetriableException rejected(Batch batch, int acks, RetriableException error) {
         boolean applies = acks == ProduceAcks.MIN_INSYNC_REPLICAS || gates.minRacks() > 1 || gates.isDegraded();
         if (applies && batch != null) {
-            long nowMs = time.milliseconds();
-            removeExpired(nowMs);
-            boolean forRacks = error instanceof NotEnoughRacksException;
-            byProducerId.put(batch.producerId(), Rejection.of(batch, 0, forRacks, nowMs));
+            rejections.add(batch.producerId(), batch, error instanceof NotEnoughRacksException);
         }
         return error;
     }
 
     /** True if no rejection is remembered, so that {@link #checkOrder} need not be called. */
     public boolean isEmpty() {
-        return byProducerId.isEmpty();
+        return rejections.isEmpty();
     }
 
     /**
@@ -88,23 +66,13 @@ public final class RejectedBatches {
      * @throws RetriableException if it directly follows a rejected batch that the producer has not retried yet
      */
     public void checkOrder(Batch batch) {
-        removeExpired(time.milliseconds());
-        Rejection last = batch == null ? null : byProducerId.remove(batch.producerId());
-        if (last == null || !last.blocks(batch)) {
+        Boolean forRacks = batch == null ? null : rejections.blocking(batch.producerId(), batch);
+        if (forRacks == null) {
             return;
         }
-        byProducerId.put(batch.producerId(), Rejection.of(batch, last.following + 1, last.forRacks, last.timeMs));
         String message = "The batch before sequence " + batch.baseSequence() + " of producer " + batch.producerId() +
-            " was rejected because too few " + (last.forRacks ? "racks" : "replicas") + " were in sync. " +
+            " was rejected because too few " + (forRacks ? "racks" : "replicas") + " were in sync. " +
             "The partition accepts writes again: retry the batches in order.";
-        throw last.forRacks ? new NotEnoughRacksException(message) : new NotEnoughReplicasException(message);
-    }
-
-    /** Forgets producers that never retried. Scans at most once per retention period. */
-    private void removeExpired(long nowMs) {
-        if (nowMs >= nextExpiryMs) {
-            nextExpiryMs = nowMs + RETENTION_MS;
-            byProducerId.values().removeIf(rejection -> nowMs - rejection.timeMs >= RETENTION_MS);
-        }
+        throw forRacks ? new NotEnoughRacksException(message) : new NotEnoughReplicasException(message);
     }
 }

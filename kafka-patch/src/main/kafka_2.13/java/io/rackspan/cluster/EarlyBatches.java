@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.cluster;
+
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
+import org.apache.kafka.common.utils.Time;
+
+import io.rackspan.cluster.RejectedBatches.Batch;
+import io.rackspan.metadata.RackRules;
+
+/**
+ * Applies the rule of {@link RejectedBatches} to a batch that arrives before the broker leads its partition.
+ *
+ * <p>Without it, the second batch of a new producer can be appended before the first, which then fails until it
+ * expires. Read-ahead makes that likely, because the client learns of a rejection only after all earlier responses.
+ * There is one instance for each broker, because the partition may not exist yet.
+ */
+public final class EarlyBatches {
+
+    private record Key(TopicIdPartition partition, long producerId) { }
+
+    private static final class OutOfTurn extends NotLeaderOrFollowerException {
+        private static final long serialVersionUID = 1L;
+
+        OutOfTurn(Batch batch) {
+            super("The batch before sequence " + batch.baseSequence() + " of producer " + batch.producerId() +
+                " arrived before this broker was the leader. Retry the batches in order.");
+        }
+    }
+
+    private final Rejections<Key, Boolean> rejections;
+
+    public EarlyBatches(Time time) {
+        rejections = new Rejections<>(time);
+    }
+
+    /**
+     * Records a failed append if the broker was not the leader. Writes with acks=all to a topic with
+     * min.insync.racks=1 are not recorded: they behave as in Apache Kafka.
+     *
+     * @param batch null if the records are not those of an idempotent client
+     */
+    public void failed(TopicIdPartition partition, Batch batch, int acks, RackRules rules, Throwable error) {
+        boolean early = error instanceof NotLeaderOrFollowerException && !(error instanceof OutOfTurn);
+        if (!early || batch == null || RackRules.isOff(rules)) {
+            return;
+        }
+        String topic = partition.topic();
+        if (acks == ProduceAcks.MIN_INSYNC_REPLICAS || rules.minRacks(topic) > 1 || rules.degrade(topic) != null) {
+            rejections.add(new Key(partition, batch.producerId()), batch, true);
+        }
+    }
+
+    /** True if no rejection is remembered, so that {@link #checkOrder} need not be called. */
+    public boolean isEmpty() {
+        return rejections.isEmpty();
+    }
+
+    /**
+     * Checks a batch that the broker is about to append.
+     *
+     * @param batch null if the records are not those of an idempotent client
+     * @throws NotLeaderOrFollowerException if it directly follows an early batch that the producer has not retried here
+     */
+    public void checkOrder(TopicIdPartition partition, Batch batch) {
+        if (batch != null && rejections.blocking(new Key(partition, batch.producerId()), batch) != null) {
+            throw new OutOfTurn(batch);
+        }
+    }
+}
