@@ -20,8 +20,10 @@ from harness.load.resident import JVM
 from harness.third_party_clients.registry import named
 
 TOPIC, TRANSACTION_TOPIC = "orders", "payments"
-# Records per second. A gap is measured with an error of one interval.
-RATE, MANY_PARTITIONS_RATE, TRANSACTION_RATE = 50, 200, 10
+# Records per second. A gap is measured with an error of one interval. A follower's fetch costs time for each of its
+# partitions, so with many partitions a higher rate saturates two cores.
+RATE, MANY_PARTITIONS_RATE, TRANSACTION_RATE = 50, 15, 10
+_FILL_RATE, _FILL_LIMIT_S = 1000, 600
 _DELIVERY_TIMEOUT_MS = 120_000
 _WRITER = "writer"
 
@@ -97,6 +99,22 @@ class Clients:
         client = self._stack.enter_context(LoadProcess(command, log, cwd=project_root()))
         client.wait_line("started", 120)
         self._records[key] = lambda: [line for line in list(client.lines) if line["event"] == "record"]
+
+
+def fill(cluster: KafkaCluster, partitions: int, folder: Path) -> None:
+    """Writes one record to each partition, and so waits until the brokers have created all replicas."""
+    produce = Produce(
+        "filler",
+        cluster.bootstrap,
+        TOPIC,
+        folder / "filler.bin",
+        rate=_FILL_RATE,
+        duration=partitions / _FILL_RATE,
+        ready_seconds=_FILL_LIMIT_S,
+        close_seconds=_FILL_LIMIT_S,
+    )
+    with resident_of(cluster) as resident, resident.run(produce.args(), folder / "filler.log") as client:
+        client.finish(_FILL_LIMIT_S)
 
 
 def _times(client: LoadClient, **wanted: str) -> list[int]:

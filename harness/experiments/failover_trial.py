@@ -13,7 +13,7 @@ from harness.admin.topics import Topics
 from harness.benchmark.cpu_usage import CpuTicks
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.wait import Pending, pause, wait_for
-from harness.experiments.failover_clients import TOPIC, TRANSACTION_TOPIC, Clients, Row
+from harness.experiments.failover_clients import TOPIC, TRANSACTION_TOPIC, Clients, Row, fill
 from harness.experiments.failover_faults import READS, SLOWEST_WRITE, TRANSACTIONS, Fault, spec
 from harness.experiments.failover_table import LIMIT_S, Trial
 
@@ -53,10 +53,11 @@ def measure(fault: Fault, distribution: str, number: int, partitions: int) -> Tr
     ):
         rack = cluster.select("controller")[0].node.rack if fault.victim == "controller" else "a"
         _create_topics(cluster, fault, rack, partitions)
+        if SLOWEST_WRITE in fault.goals:
+            fill(cluster, partitions, Path(folder))
+            cluster.wait_in_sync(_SET_UP_S)
         clients = Clients(cluster, fault.goals, Path(folder), stack)
-        # With many partitions, each gets a record first, because the first append to a log costs the most.
-        warm = max(_WARM_UP_EVENTS, partitions if SLOWEST_WRITE in fault.goals else 0)
-        wait_for("the clients to warm up", lambda: _has_progressed(clients, fault, warm), _SET_UP_S, every=1)
+        wait_for("the clients to warm up", lambda: _has_progressed(clients, fault), _SET_UP_S, every=1)
         cluster.wait_in_sync(_SET_UP_S)
         before = CpuTicks.now()
         pause(_QUIET_S)
@@ -86,9 +87,9 @@ def _create_topics(cluster: KafkaCluster, fault: Fault, rack: str, partitions: i
     cluster.wait_in_sync(_SET_UP_S)
 
 
-def _has_progressed(clients: Clients, fault: Fault, events: int) -> bool | Pending:
+def _has_progressed(clients: Clients, fault: Fault) -> bool | Pending:
     counts = {name: len(clients.progress(name)) for name in fault.goals}
-    return min(counts.values()) >= events or Pending(str(counts))
+    return min(counts.values()) >= _WARM_UP_EVENTS or Pending(str(counts))
 
 
 def _inject(cluster: KafkaCluster, fault: Fault, rack: str) -> None:
