@@ -2,20 +2,7 @@
 package io.rackspan.cluster;
 
 import kafka.cluster.Partition;
-import kafka.coordinator.transaction.TransactionCoordinator;
-import kafka.log.LogManager;
-import kafka.server.BrokerConfigHandler;
-import kafka.server.ConfigHandler;
-import kafka.server.DynamicLogConfig;
-import kafka.server.KafkaConfig;
-import kafka.server.QuotaFactory;
 import kafka.server.ReplicaManager;
-import kafka.server.TopicConfigHandler;
-import kafka.server.builders.LogManagerBuilder;
-import kafka.server.builders.ReplicaManagerBuilder;
-import kafka.server.metadata.BrokerMetadataPublisher;
-import kafka.server.metadata.DynamicConfigPublisher;
-import kafka.server.share.SharePartitionManager;
 import kafka.utils.TestUtils;
 
 import org.apache.kafka.common.TopicIdPartition;
@@ -30,57 +17,38 @@ import org.apache.kafka.common.metadata.PartitionRecord;
 import org.apache.kafka.common.metadata.RegisterBrokerRecord;
 import org.apache.kafka.common.metadata.RemoveTopicRecord;
 import org.apache.kafka.common.metadata.TopicRecord;
-import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.ProduceResponse.PartitionResponse;
-import org.apache.kafka.common.utils.Utils;
-import org.apache.kafka.coordinator.group.GroupCoordinator;
-import org.apache.kafka.coordinator.share.ShareCoordinator;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
 import org.apache.kafka.image.loader.LogDeltaManifest;
 import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.metadata.LeaderAndIsr;
-import org.apache.kafka.metadata.publisher.AclPublisher;
-import org.apache.kafka.metadata.publisher.DelegationTokenPublisher;
-import org.apache.kafka.metadata.publisher.DynamicClientQuotaPublisher;
-import org.apache.kafka.metadata.publisher.DynamicTopicClusterQuotaPublisher;
-import org.apache.kafka.metadata.publisher.ScramPublisher;
-import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.server.common.MetadataVersion;
 import org.apache.kafka.server.common.RequestLocal;
-import org.apache.kafka.server.config.ConfigType;
-import org.apache.kafka.server.fault.FaultHandler;
 import org.apache.kafka.server.partition.PendingPartitionChange;
 import org.apache.kafka.server.replica.Replica;
 import org.apache.kafka.server.util.MockTime;
 import org.apache.kafka.storage.internals.log.AppendOrigin;
-import org.apache.kafka.storage.internals.log.CleanerConfig;
-import org.apache.kafka.storage.internals.log.LogConfig;
-import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 import org.apache.kafka.storage.internals.log.LogOffsetMetadata;
-import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
 
 import io.rackspan.protocol.Electable;
 import io.rackspan.protocol.Ledger;
 
-import java.io.File;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 
 import scala.jdk.javaapi.CollectionConverters;
 import scala.runtime.BoxedUnit;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.mockito.Mockito.mock;
 
 /**
  * Broker 1 of a cluster with real metadata cache, publisher, replica manager and logs. Followers are played by the test; metadata
@@ -92,75 +60,30 @@ final class LeaderFixture implements AutoCloseable {
     static final TopicPartition TP = new TopicPartition(TOPIC, 0);
     static final int REPLICA_LAG_MS = 30_000;
 
-    final MockTime time = new MockTime();
-    final KRaftMetadataCache cache = new KRaftMetadataCache(1, () -> KRaftVersion.LATEST_PRODUCTION);
-    final TestUtils.MockAlterPartitionManager alterPartition = TestUtils.createAlterIsrManager();
+    final MockTime time;
+    final KRaftMetadataCache cache;
+    final TestUtils.MockAlterPartitionManager alterPartition;
     final ReplicaManager replicas;
-    final List<Throwable> faults = new CopyOnWriteArrayList<>();
+    final List<Throwable> faults;
 
     /** Runs in each request after its append. */
     Runnable afterAppend = () -> { };
 
     private final Uuid topicId = Uuid.randomUuid();
-    private final Metrics metrics = new Metrics();
-    private final LogManager logs;
-    private final QuotaFactory.QuotaManagers quotas;
-    private final BrokerMetadataPublisher publisher;
-    private final File logDir = org.apache.kafka.test.TestUtils.tempDirectory();
-    private final List<File> logDirs = List.of(new File(logDir, "disk1"), new File(logDir, "disk2"));
+    private final BrokerParts parts;
     private MetadataImage image = MetadataImage.EMPTY;
     private int partitionEpoch = 0;
-    private boolean diskFailed = false;
     private long offset = 0;
 
     LeaderFixture(Map<String, String> brokerSettings) throws Exception {
-        // Gauges of an earlier broker in this JVM would answer in place of this one's
-        TestUtils.clearYammerMetrics();
-        Map<String, String> settings = new HashMap<>(Map.of(
-            "process.roles", "broker", "node.id", "1", "controller.listener.names", "CONTROLLER",
-            "controller.quorum.voters", "100@127.0.0.1:9093", "listeners", "PLAINTEXT://127.0.0.1:0", "broker.rack", "a",
-            "log.dirs", logDirs.get(0) + "," + logDirs.get(1), "metadata.log.dir", logDir + "/metadata", "replica.lag.time.max.ms", "" + REPLICA_LAG_MS));
+        Map<String, String> settings = new HashMap<>(Map.of("replica.lag.time.max.ms", "" + REPLICA_LAG_MS));
         settings.putAll(brokerSettings);
-        KafkaConfig config = new KafkaConfig(settings);
-        config.dynamicConfig().initialize(scala.Option.empty());
-        LogDirFailureChannel failures = new LogDirFailureChannel(1);
-        BrokerTopicStats stats = new BrokerTopicStats();
-        logs = new LogManagerBuilder()
-            .setLogDirs(logDirs)
-            .setConfigRepository(cache)
-            .setInitialDefaultConfig(new LogConfig(config.extractLogConfigMap()))
-            .setCleanerConfig(new CleanerConfig(false))
-            .setScheduler(time.scheduler)
-            .setTime(time)
-            .setBrokerTopicStats(stats)
-            .setLogDirFailureChannel(failures)
-            .build();
-        quotas = QuotaFactory.instantiate(config, metrics, time, "", "test");
-        replicas = new ReplicaManagerBuilder()
-            .setConfig(config)
-            .setMetrics(metrics)
-            .setTime(time)
-            .setScheduler(time.scheduler)
-            .setLogManager(logs)
-            .setQuotaManagers(quotas)
-            .setMetadataCache(cache)
-            .setLogDirFailureChannel(failures)
-            .setAlterPartitionManager(alterPartition)
-            .setBrokerTopicStats(stats)
-            .build();
-        config.dynamicConfig().addBrokerReconfigurable(new DynamicLogConfig(logs, replicas.directoryEventHandler()));
-        FaultHandler faultHandler = (message, cause) -> {
-            faults.add(cause);
-            return new RuntimeException(message, cause);
-        };
-        Map<ConfigType, ConfigHandler> handlers = Map.of(
-            ConfigType.TOPIC, new TopicConfigHandler(replicas, config, quotas),
-            ConfigType.BROKER, new BrokerConfigHandler(config, quotas));
-        publisher = new BrokerMetadataPublisher(config, cache, logs, replicas, mock(GroupCoordinator.class),
-            mock(TransactionCoordinator.class), mock(ShareCoordinator.class), mock(SharePartitionManager.class),
-            new DynamicConfigPublisher(config, faultHandler, scala.collection.immutable.Map.from(CollectionConverters.asScala(handlers)), "broker"),
-            mock(DynamicClientQuotaPublisher.class), mock(DynamicTopicClusterQuotaPublisher.class), mock(ScramPublisher.class),
-            mock(DelegationTokenPublisher.class), mock(AclPublisher.class), faultHandler, faultHandler);
+        parts = new BrokerParts(settings);
+        time = parts.time;
+        cache = parts.cache;
+        alterPartition = parts.alterPartition;
+        replicas = parts.replicas;
+        faults = parts.faults;
         publish(new FeatureLevelRecord().setName(MetadataVersion.FEATURE_NAME).setFeatureLevel(MetadataVersion.latestProduction().featureLevel()), level(1));
     }
 
@@ -279,7 +202,7 @@ final class LeaderFixture implements AutoCloseable {
         MetadataProvenance provenance = new MetadataProvenance(++offset, 1, time.milliseconds(), true);
         image = delta.apply(provenance);
         MetadataImage updated = image;
-        return () -> publisher.onMetadataUpdate(delta, updated, new LogDeltaManifest.Builder().provenance(provenance)
+        return () -> parts.publisher.onMetadataUpdate(delta, updated, new LogDeltaManifest.Builder().provenance(provenance)
             .leaderAndEpoch(org.apache.kafka.raft.LeaderAndEpoch.UNKNOWN).numBatches(1).elapsedNs(1).numBytes(1).build());
     }
 
@@ -321,8 +244,7 @@ final class LeaderFixture implements AutoCloseable {
 
     /** The disk fails that holds partition 0. */
     void failLogDir() {
-        diskFailed = true;
-        replicas.handleLogDirFailure(partition().localLogOrException().parentDir(), false);
+        parts.failLogDir(partition().localLogOrException().parentDir());
     }
 
     /** Produces one record through the replica manager. The future stays open while the request waits. */
@@ -396,12 +318,6 @@ final class LeaderFixture implements AutoCloseable {
 
     @Override
     public void close() throws Exception {
-        replicas.shutdown(false);
-        quotas.shutdown();
-        // A log manager that has lost a disk stumbles over the lock it has given back
-        if (!diskFailed)
-            logs.shutdown(-1);
-        metrics.close();
-        Utils.delete(logDir);
+        parts.close();
     }
 }
