@@ -137,7 +137,7 @@ final class RejectedBatchesTest extends LeaderTest {
     @Test
     void rejectionExpires() {
         rejectAndLower();
-        broker.time.sleep(RejectedBatches.RETENTION_MS);
+        broker.time.sleep(Rejections.RETENTION_MS);
         expect(OUT_OF_ORDER_SEQUENCE_NUMBER, 4);
     }
 

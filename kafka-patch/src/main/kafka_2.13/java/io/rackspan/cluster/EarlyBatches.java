@@ -28,7 +28,7 @@ public final class EarlyBatches {
         }
     }
 
-    private final Rejections<Key, Boolean> rejections;
+    private final Rejections<Key> rejections;
 
     public EarlyBatches(Time time) {
         rejections = new Rejections<>(time);
@@ -47,13 +47,13 @@ public final class EarlyBatches {
         }
         String topic = partition.topic();
         if (acks == ProduceAcks.MIN_INSYNC_REPLICAS || rules.minRacks(topic) > 1 || rules.degrade(topic) != null) {
-            rejections.add(new Key(partition, batch.producerId()), batch, true);
+            rejections.add(new Key(partition, batch.producerId()), batch, OutOfTurn::new);
         }
     }
 
     /** True if no rejection is remembered, so that {@link #checkOrder} need not be called. */
     public boolean isEmpty() {
-        return rejections.isEmpty();
+        return rejections.isEmptyAfterExpiry();
     }
 
     /**
@@ -63,8 +63,8 @@ public final class EarlyBatches {
      * @throws NotLeaderOrFollowerException if it directly follows an early batch that the producer has not retried here
      */
     public void checkOrder(TopicIdPartition partition, Batch batch) {
-        if (batch != null && rejections.blocking(new Key(partition, batch.producerId()), batch) != null) {
-            throw new OutOfTurn(batch);
+        if (batch != null) {
+            rejections.checkOrder(new Key(partition, batch.producerId()), batch);
         }
     }
 }

@@ -5,7 +5,6 @@ import org.apache.kafka.common.errors.NotEnoughRacksException;
 import org.apache.kafka.common.errors.NotEnoughReplicasException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.storage.internals.log.ProducerStateEntry;
 
 /**
  * Keeps the batches of an idempotent producer in order when a partition starts to accept writes again.
@@ -22,18 +21,12 @@ import org.apache.kafka.storage.internals.log.ProducerStateEntry;
  */
 public final class RejectedBatches {
 
-    /** How long a rejection is remembered. This is longer than clients wait for a request in flight by default. */
-    static final long RETENTION_MS = 120_000;
-
-    /** The number of batches that can be in flight behind a rejected one. */
-    static final int MAX_FOLLOWING = ProducerStateEntry.NUM_BATCHES_TO_RETAIN - 1;
-
     /** A client's batch that has a producer id. Kafka's own class for it is in another package in each base version. */
     public record Batch(long producerId, short producerEpoch, int baseSequence, int lastSequence) { }
 
     private final RackGates gates;
-    /** By producer id. The cause is true if racks were missing, and false if replicas were. */
-    private final Rejections<Long, Boolean> rejections;
+    /** By producer id. */
+    private final Rejections<Long> rejections;
 
     public RejectedBatches(RackGates gates, Time time) {
         this.gates = gates;
@@ -49,14 +42,16 @@ public final class RejectedBatches {
     public RetriableException rejected(Batch batch, int acks, RetriableException error) {
         boolean applies = acks == ProduceAcks.MIN_INSYNC_REPLICAS || gates.minRacks() > 1 || gates.isDegraded();
         if (applies && batch != null) {
-            rejections.add(batch.producerId(), batch, error instanceof NotEnoughRacksException);
+            rejections.add(batch.producerId(), batch, error instanceof NotEnoughRacksException
+                ? next -> new NotEnoughRacksException(outOfTurn(next, "racks"))
+                : next -> new NotEnoughReplicasException(outOfTurn(next, "replicas")));
         }
         return error;
     }
 
     /** True if no rejection is remembered, so that {@link #checkOrder} need not be called. */
     public boolean isEmpty() {
-        return rejections.isEmpty();
+        return rejections.isEmptyAfterExpiry();
     }
 
     /**
@@ -66,13 +61,14 @@ public final class RejectedBatches {
      * @throws RetriableException if it directly follows a rejected batch that the producer has not retried yet
      */
     public void checkOrder(Batch batch) {
-        Boolean forRacks = batch == null ? null : rejections.blocking(batch.producerId(), batch);
-        if (forRacks == null) {
-            return;
+        if (batch != null) {
+            rejections.checkOrder(batch.producerId(), batch);
         }
-        String message = "The batch before sequence " + batch.baseSequence() + " of producer " + batch.producerId() +
-            " was rejected because too few " + (forRacks ? "racks" : "replicas") + " were in sync. " +
+    }
+
+    private static String outOfTurn(Batch batch, String missing) {
+        return "The batch before sequence " + batch.baseSequence() + " of producer " + batch.producerId() +
+            " was rejected because too few " + missing + " were in sync. " +
             "The partition accepts writes again: retry the batches in order.";
-        throw forRacks ? new NotEnoughRacksException(message) : new NotEnoughReplicasException(message);
     }
 }
