@@ -8,8 +8,9 @@ from pathlib import Path
 from kpatch.errors import KpatchError
 
 _HERE = 'here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")\n'
-_HEAP = "export KAFKA_HEAP_OPTS=${{KAFKA_HEAP_OPTS:-{heap}}}\n"
-_TOOL = '#!/usr/bin/env bash\n{here}{heap}exec "$here/kafka-run-class.sh" {class_} "$@"\n'
+# Keys of the table that give the default of an environment variable.
+_DEFAULTS = {"heap": "KAFKA_HEAP_OPTS", "performance": "KAFKA_JVM_PERFORMANCE_OPTS"}
+_TOOL = '#!/usr/bin/env bash\n{here}{defaults}exec "$here/kafka-run-class.sh" {class_} "$@"\n'
 _SERVER = """#!/usr/bin/env bash
 # {script} [-daemon] {arguments}
 # Environment: as kafka-run-class.sh, and EXTRA_ARGS in place of: {options}
@@ -20,13 +21,13 @@ if [ $# -eq 0 ]; then
   echo "usage: {script} [-daemon] {arguments}" >&2
   exit 1
 fi
-{heap}export KAFKA_LOG4J_OPTS=${{KAFKA_LOG4J_OPTS:--Dlog4j2.configurationFile=$here/../config/{log}}}
+{defaults}export KAFKA_LOG4J_OPTS=${{KAFKA_LOG4J_OPTS:--Dlog4j2.configurationFile=$here/../config/{log}}}
 read -r -a extra <<< "${{EXTRA_ARGS-{options}}}" || true
 exec "$here/kafka-run-class.sh" ${{daemon[@]+"${{daemon[@]}}"}} ${{extra[@]+"${{extra[@]}}"}} {class_} "$@"
 """
 _KEYS = {
     "tool": {"class", "heap"},
-    "own": {"class", "heap"},
+    "own": {"class", "heap", "performance"},
     "server": {"class", "heap", "name", "log", "garbage", "arguments"},
 }
 
@@ -47,13 +48,15 @@ def generate(table: Path, own: bool) -> dict[str, str]:
                 raise KpatchError(
                     f"{table.name}: {script}", f"unknown {', '.join(sorted(unknown))}", "Correct the table"
                 )
-            heap = _HEAP.format(heap=row["heap"]) if "heap" in row else ""
+            defaults = "".join(
+                f"export {name}=${{{name}:-{row[key]}}}\n" for key, name in _DEFAULTS.items() if key in row
+            )
             if kind != "server":
-                found[script] = _TOOL.format(here=_HERE, heap=heap, class_=row["class"])
+                found[script] = _TOOL.format(here=_HERE, defaults=defaults, class_=row["class"])
                 continue
             options = f"-name {row['name']}" + (" -loggc" if row.get("garbage") else "")
             found[script] = _SERVER.format(
-                script=script, arguments=row["arguments"], options=options, here=_HERE, heap=heap, log=row["log"],
-                class_=row["class"],
+                script=script, arguments=row["arguments"], options=options, here=_HERE, defaults=defaults,
+                log=row["log"], class_=row["class"],
             )  # fmt: skip
     return found

@@ -139,3 +139,11 @@ def test_a_daemon_writes_its_output_to_a_file(run_class: Path) -> None:
             return
         time.sleep(0.05)
     pytest.fail((logs / "n.out").read_text())
+
+
+def test_kafka_racks_starts_a_short_lived_jvm_unless_the_user_has_set_options(tmp_path: Path) -> None:
+    files = _files(tmp_path)
+    (files / "kafka-run-class.sh").write_text('#!/bin/sh\necho "$KAFKA_JVM_PERFORMANCE_OPTS"\n')
+    assert "-XX:TieredStopAtLevel=1" in _run(files / "kafka-racks.sh").stdout.split()
+    assert _run(files / "kafka-racks.sh", KAFKA_JVM_PERFORMANCE_OPTS="-XX:+UseZGC").stdout == "-XX:+UseZGC\n"
+    assert _run(files / "kafka-topics.sh").stdout == "\n"
