@@ -7,10 +7,14 @@ import shlex
 
 from harness.cluster.node import KafkaNode
 from harness.cluster.storage import meta_properties, random_id
+from harness.recording.log_errors import Allowed
 from system_tests.lib import acks, outages
 from system_tests.lib.base import RackTest
 from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS, TWO_SITES
 from system_tests.lib.writers import Writers
+
+_REPAIR = Allowed("Could not find offset index file", "Kafka recovers a damaged segment after a clean shutdown")
+_REPAIR_ALLOWED = (*outages.ALLOWED, _REPAIR)
 
 
 class LogDirectories(RackTest):
@@ -34,18 +38,36 @@ class LogDirectories(RackTest):
 
     def test_a_log_is_cut_after_a_clean_shutdown(self) -> None:
         """The broker registers before it loads its logs, so it has to notice the loss in the files."""
-        with self.racks(self.spec("a:1,b:1", settings=acks.CALM), outages.ALLOWED, shared=False) as kafka:
+        with self.racks(self.spec("a:1,b:1", settings=acks.CALM), _REPAIR_ALLOWED, shared=False) as kafka:
             writers = Writers(self, kafka)
             writers.add("orders", [[1, 2]], "all", **TWO_SITES)
             writers.wait_writable()
             outages.crash(kafka, "b1")
             kafka.kafka.stop("a1")
-            node = kafka.node("a1")
-            node.host.run(["sh", "-c", f"truncate --size 0 {shlex.quote(node.data_dir)}/orders-0/*.log"])
+            resize(kafka.node("a1"), "orders", "0")
             kafka.kafka.start("a1")
             outages.expect_no_leader(kafka, "orders")
             kafka.kafka.start("b1")
             writers.wait_writable()
+            writers.finish()
+
+    def test_a_damaged_log_is_repaired_before_it_grows(self) -> None:
+        """Kafka skips recovery after a clean shutdown, and would append behind the damage."""
+        sizes = {"torn": "-10", "before-its-index": "100", "padded": "+100"}
+        with self.racks(self.spec("a:1,b:1", settings=acks.CALM), _REPAIR_ALLOWED, shared=False) as kafka:
+            writers = Writers(self, kafka)
+            for topic in sizes:
+                writers.add(topic, [[1, 2]], "all", index_interval_bytes=1, **TWO_SITES)
+            writers.wait_writable()
+            kafka.kafka.stop("a1")
+            for topic, size in sizes.items():
+                resize(kafka.node("a1"), topic, size)
+            kafka.kafka.start("a1")
+            writers.wait_writable()
+            writers.pause()
+            # The repaired replica is now the only one to read from.
+            kafka.kafka.stop("b1")
+            outages.wait_leaders(kafka, *sizes)
             writers.finish()
 
     def test_one_of_two_directories_is_lost(self) -> None:
@@ -78,6 +100,11 @@ class LogDirectories(RackTest):
                 outages.wait_leaders(kafka)
             writers.wait_writable()
             writers.finish()
+
+
+def resize(node: KafkaNode, topic: str, size: str) -> None:
+    """Changes the size of the segment of partition 0, given as for truncate(1)."""
+    node.host.run(["sh", "-c", f"truncate --size={size} {shlex.quote(node.data_dir)}/{topic}-0/*.log"])
 
 
 def delete(node: KafkaNode, patterns: str) -> None:

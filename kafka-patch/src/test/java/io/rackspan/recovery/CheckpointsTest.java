@@ -5,6 +5,7 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.storage.internals.checkpoint.CleanShutdownFileHandler;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import org.junit.jupiter.api.BeforeEach;
@@ -22,6 +23,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.mockito.Mockito.mock;
@@ -79,6 +81,22 @@ final class CheckpointsTest {
         for (int length = 0; length < whole.length; length++) {
             Files.write(directory.resolve(SEGMENT), Arrays.copyOf(whole, length));
             assertTrue(checkpoints().areLogsMissing(), length + " bytes");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSegmentOfAnyOtherSizeLosesItsIndexIfKafkaWouldNotRecoverIt(boolean isClean) throws Exception {
+        if (isClean) {
+            new CleanShutdownFileHandler(directory.toString()).write(1);
+        }
+        Path index = directory.resolve(SEGMENT.replace(".log", ".index"));
+        byte[] whole = Files.readAllBytes(directory.resolve(SEGMENT));
+        for (int length = 0; length < whole.length + 40; length++) {
+            Files.write(directory.resolve(SEGMENT), Arrays.copyOf(whole, length));
+            Files.write(index, ByteBuffer.allocate(8).putInt(9).putInt(batch(0).length).array());
+            checkpoints().requestRecoveryOfDamagedLogs();
+            assertEquals(isClean && length != whole.length, Files.notExists(index), length + " bytes");
         }
     }
 

@@ -3,6 +3,7 @@ package io.rackspan.recovery;
 
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.storage.internals.checkpoint.CleanShutdownFileHandler;
 import org.apache.kafka.storage.internals.checkpoint.OffsetCheckpointFile;
 import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
@@ -50,6 +51,26 @@ final class Checkpoints {
             .orElse(true);
     }
 
+    /** Kafka trusts a directory that was shut down cleanly, and would append behind a damaged end of a log. */
+    void requestRecoveryOfDamagedLogs() {
+        Map<TopicPartition, Long> points = read(RECOVERY_POINTS).orElse(Map.of());
+        for (String directory : directories) {
+            if (new CleanShutdownFileHandler(directory).exists()) {
+                points.forEach((partition, point) -> requestRecoveryIfDamaged(folder(directory, partition), point));
+            }
+        }
+    }
+
+    private static void requestRecoveryIfDamaged(File folder, long recoveryPoint) {
+        try {
+            if (SegmentFiles.requestRecoveryIfDamaged(folder, recoveryPoint)) {
+                LOG.warn("The newest segment in {} was damaged after the shutdown. It will be recovered.", folder);
+            }
+        } catch (IOException | NumberFormatException e) {
+            LOG.warn("Cannot check the newest segment in {}: {}", folder, e.toString());
+        }
+    }
+
     /** True if a recovered log ends before its checkpointed high watermark. */
     boolean isAnyLogTruncated(Function<TopicPartition, UnifiedLog> logs) {
         return highWatermarks.map(offsets -> offsets.entrySet().stream().anyMatch(offset -> {
@@ -59,8 +80,12 @@ final class Checkpoints {
     }
 
     private long endOffset(TopicPartition partition) {
-        return directories.stream().map(directory -> new File(directory, UnifiedLog.logDirName(partition)))
+        return directories.stream().map(directory -> folder(directory, partition))
             .mapToLong(SegmentFiles::endOffset).max().orElse(-1);
+    }
+
+    private static File folder(String directory, TopicPartition partition) {
+        return new File(directory, UnifiedLog.logDirName(partition));
     }
 
     private Optional<Map<TopicPartition, Long>> read(String name) {

@@ -88,6 +88,7 @@ public final class LogReporter implements MetadataPublisher {
             // The state files stay, so that the next start notices it too if this one fails.
             logsAreMissing = cleanStart && new DiskState(directories.get()).isDirectoryMissing();
         }
+        checkpoints.requestRecoveryOfDamagedLogs();
     }
 
     /** Ends the proof of an intact disk if a log is shorter than it was. Call it before any log is changed. */

@@ -6,10 +6,11 @@ import org.apache.kafka.storage.internals.log.LogFileUtils;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.Comparator;
 
-/** Finds the end of a cleanly closed log without loading it, by reading the last few batch headers. */
+/** Inspects the newest segment of a cleanly closed log without loading it, by reading the last few batch headers. */
 final class SegmentFiles {
 
     /** Positions in a batch, from Kafka's record format. The length counts the bytes that follow it. */
@@ -21,23 +22,51 @@ final class SegmentFiles {
 
     /** The offset after the last complete batch of the newest segment, or -1 if no segment can be read. */
     static long endOffset(File folder) {
-        File[] segments = folder.listFiles((unused, name) -> name.matches("\\d{20}\\" + LogFileUtils.LOG_FILE_SUFFIX));
-        if (segments == null || segments.length == 0) {
+        File segment = newest(folder);
+        if (segment == null) {
             return -1;
         }
-        File newest = Arrays.stream(segments).max(Comparator.comparing(File::getName)).orElseThrow();
-        try (RandomAccessFile log = new RandomAccessFile(newest, "r")) {
-            long baseOffset = LogFileUtils.offsetFromFile(newest);
-            long indexed = lastIndexedPosition(LogFileUtils.offsetIndexFile(folder, baseOffset));
-            return endOffset(log, indexed > 0 && indexed < log.length() ? indexed : 0, baseOffset);
+        try (RandomAccessFile log = new RandomAccessFile(segment, "r")) {
+            return seekAfterLastBatch(segment, log);
         } catch (IOException | NumberFormatException e) {
             return -1;
         }
     }
 
-    private static long endOffset(RandomAccessFile log, long from, long baseOffset) throws IOException {
-        long end = baseOffset;
-        long position = from;
+    /**
+     * Makes Kafka recover the newest segment if it ends before that offset, or not with a complete batch. This deletes
+     * its offset index, because a missing index is Kafka's only reason to recover a segment after a clean shutdown.
+     *
+     * @return true if the segment is damaged
+     */
+    static boolean requestRecoveryIfDamaged(File folder, long expectedEndOffset) throws IOException {
+        File segment = newest(folder);
+        if (segment == null) {
+            return false;
+        }
+        try (RandomAccessFile log = new RandomAccessFile(segment, "r")) {
+            if (seekAfterLastBatch(segment, log) >= expectedEndOffset && log.getFilePointer() == log.length()) {
+                return false;
+            }
+        }
+        Files.deleteIfExists(index(segment).toPath());
+        return true;
+    }
+
+    private static File newest(File folder) {
+        File[] segments = folder.listFiles((unused, name) -> name.matches("\\d{20}\\" + LogFileUtils.LOG_FILE_SUFFIX));
+        return segments == null ? null : Arrays.stream(segments).max(Comparator.comparing(File::getName)).orElse(null);
+    }
+
+    private static File index(File segment) {
+        return LogFileUtils.offsetIndexFile(segment.getParentFile(), LogFileUtils.offsetFromFile(segment));
+    }
+
+    /** Moves the file pointer behind the last complete batch, and returns the offset after that batch. */
+    private static long seekAfterLastBatch(File segment, RandomAccessFile log) throws IOException {
+        long end = LogFileUtils.offsetFromFile(segment);
+        long indexed = lastIndexedPosition(index(segment));
+        long position = indexed > 0 && indexed < log.length() ? indexed : 0;
         while (position + AFTER_LENGTH <= log.length()) {
             log.seek(position);
             long offset = log.readLong();
@@ -52,6 +81,7 @@ final class SegmentFiles {
             end = offset + (hasDelta ? log.readInt() : 0) + 1;
             position = next;
         }
+        log.seek(position);
         return end;
     }
 
