@@ -64,10 +64,11 @@ class LogDirectories(RackTest):
                 resize(kafka.node("a1"), topic, size)
             kafka.kafka.start("a1")
             writers.wait_writable()
-            writers.pause()
-            # The repaired replica is now the only one to read from.
+            # The repaired replica becomes the leader, which is read. Its high watermark needs the follower back.
             kafka.kafka.stop("b1")
-            outages.wait_leaders(kafka, *sizes)
+            kafka.kafka.start("b1")
+            writers.wait_writable()
+            assert [p.leader for p in kafka.kafka.view().partitions if p.topic in sizes] == [1] * len(sizes)
             writers.finish()
 
     def test_one_of_two_directories_is_lost(self) -> None:
