@@ -145,5 +145,6 @@ def test_kafka_racks_starts_a_short_lived_jvm_unless_the_user_has_set_options(tm
     files = _files(tmp_path)
     (files / "kafka-run-class.sh").write_text('#!/bin/sh\necho "$KAFKA_JVM_PERFORMANCE_OPTS"\n')
     assert "-XX:TieredStopAtLevel=1" in _run(files / "kafka-racks.sh").stdout.split()
+    assert "GC" not in _run(files / "kafka-racks.sh").stdout, "it would conflict with a collector in KAFKA_OPTS"
     assert _run(files / "kafka-racks.sh", KAFKA_JVM_PERFORMANCE_OPTS="-XX:+UseZGC").stdout == "-XX:+UseZGC\n"
     assert _run(files / "kafka-topics.sh").stdout == "\n"
