@@ -66,10 +66,39 @@ final class RecentBatchesTest {
         ProducerStateManager before = written();
         before.takeSnapshot();
         ProducerStateManager after = reloaded();
-        assertEquals(5, batches(after, IDEMPOTENT).size());
+        assertEquals(BATCHES, batches(after, IDEMPOTENT).size());
         assertEquals(batches(before, IDEMPOTENT), batches(after, IDEMPOTENT));
         assertEquals(batches(before, TRANSACTIONAL), batches(after, TRANSACTIONAL));
         assertEquals(OptionalLong.of(2), after.firstUndecidedOffset());
+    }
+
+    @Test
+    void aFollowerKeepsTwentyBatchesOfOneFetchResponse() throws IOException {
+        config.keepRecentBatches();
+        ProducerStateManager manager = manager();
+        ProducerAppendInfo append = manager.prepareUpdate(IDEMPOTENT, AppendOrigin.REPLICATION);
+        for (int batch = 0; batch < 23; batch++) {
+            append.appendDataBatch((short) 0, batch, batch, time.milliseconds(), new LogOffsetMetadata(batch), batch,
+                false);
+        }
+        manager.update(append);
+        assertEquals(20, batches(manager, IDEMPOTENT).size());
+        assertEquals("3-3 at 3", batches(manager, IDEMPOTENT).get(0));
+    }
+
+    @Test
+    void withoutReadAheadFiveBatchesAreKept() throws IOException {
+        assertEquals(5, batches(written(), IDEMPOTENT).size());
+    }
+
+    @Test
+    void raisingTheLevelKeepsMoreBatchesOfAKnownProducer() throws IOException {
+        ProducerStateManager manager = written();
+        config.keepRecentBatches();
+        ProducerAppendInfo append = manager.prepareUpdate(IDEMPOTENT, AppendOrigin.CLIENT);
+        append.appendDataBatch((short) 0, 14, 14, time.milliseconds(), new LogOffsetMetadata(28), 28, false);
+        manager.update(append);
+        assertEquals(6, batches(manager, IDEMPOTENT).size());
     }
 
     @Test

@@ -7,15 +7,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Keeps a producer's last five batches in a snapshot, so that a broker recognizes their retries after loading it.
+ * Keeps enough batches of a producer to recognize the retry of any that read-ahead left appended but unanswered.
  *
- * <p>Kafka stores only the last batch, but with read-ahead all five can be appended and not yet acknowledged. The
- * earlier ones are stored as additional entries just before the producer's own. A broker that does not merge them
- * overwrites each entry with the next, and so gets Kafka's state.
+ * <p>Kafka's snapshot stores only the last batch. The earlier ones are stored as additional entries just before the
+ * producer's own. A broker that does not merge them overwrites each entry with the next, and so gets Kafka's state.
  */
 final class RecentBatches {
 
+    /**
+     * A producer limits its requests for each connection, not for each partition. It can therefore have five batches
+     * unanswered at each broker that has led the partition. This covers four of them.
+     */
+    private static final int RETAINED = 4 * ProducerStateEntry.NUM_BATCHES_TO_RETAIN;
+
     private RecentBatches() {
+    }
+
+    /** Raises the number of batches that this state keeps above Kafka's five. */
+    static void retainMore(ProducerStateEntry state) {
+        state.batchesToRetain = RETAINED;
     }
 
     /** The entries to store before {@code last}, which holds the producer's last batch. */
@@ -37,6 +47,7 @@ final class RecentBatches {
         for (ProducerStateEntry entry : entries) {
             ProducerStateEntry previous = producers.isEmpty() ? null : producers.get(producers.size() - 1);
             if (previous != null && previous.producerId() == entry.producerId()) {
+                retainMore(previous);
                 previous.update(entry);
             } else {
                 producers.add(entry);
