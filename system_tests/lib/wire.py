@@ -8,6 +8,8 @@ import struct
 import uuid
 from dataclasses import dataclass
 
+from kafka.record.default_records import DefaultRecordBatchBuilder
+
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.security import password, trust_file
 
@@ -38,8 +40,7 @@ def topic_metadata(cluster: KafkaCluster, user: str, topic: str) -> TopicMetadat
         word = f"\0{user}\0{password(cluster.folder, user)}".encode()
         answer = _ask(s, _SASL_AUTHENTICATE, 0, struct.pack(">i", len(word)) + word)
         assert answer[:2] == b"\0\0", f"{user} may not enter: {answer!r}"
-        name = topic.encode()
-        wanted = uuid.UUID(int=0).bytes + varint(len(name) + 1) + name + b"\0"
+        wanted = uuid.UUID(int=0).bytes + _compact(topic.encode()) + b"\0"
         return _topic(_ask(s, _METADATA, 12, b"\2" + wanted + b"\0\0\0", flexible=True))
 
 
@@ -48,7 +49,7 @@ def produce_nowhere(bootstrap: str, version: int, tags: bytes) -> int | None:
     None if the broker hangs up. Raises TimeoutError if it does neither.
     """
     address, _, port = bootstrap.split(",")[0].partition(":")
-    topic = b"\2" + varint(len(_NOWHERE) + 1) + _NOWHERE + b"\2" + struct.pack(">i", 0) + b"\0" + b"\0\0"
+    topic = b"\2" + _compact(_NOWHERE) + b"\2" + struct.pack(">i", 0) + b"\0" + b"\0\0"
     body = b"\0" + struct.pack(">hi", -1, 1000) + topic + tags
     with socket.create_connection((address, int(port)), _SECONDS) as s:
         try:
@@ -57,6 +58,28 @@ def produce_nowhere(bootstrap: str, version: int, tags: bytes) -> int | None:
             return None
     assert (r.varint(), r.text(), r.varint(), r.number("i")) == (2, _NOWHERE, 2, 0), "another partition"
     return r.number("h")
+
+
+def produce_sequence(endpoint: str, topic: str, producer_id: int, sequence: int) -> tuple[int, int]:
+    """Sends one record of an idempotent producer to partition 0 with acks=all. Returns the error code and offset."""
+    batch = DefaultRecordBatchBuilder(
+        magic=2,
+        compression_type=0,
+        is_transactional=False,
+        producer_id=producer_id,
+        producer_epoch=0,
+        base_sequence=sequence,
+        batch_size=1024,
+    )
+    batch.append(offset=0, timestamp=None, key=None, value=str(sequence).encode(), headers=[])
+    partition = struct.pack(">i", 0) + _compact(bytes(batch.build())) + b"\0"
+    topics = b"\2" + _compact(topic.encode()) + b"\2" + partition + b"\0"
+    body = b"\0" + struct.pack(">hi", -1, _SECONDS * 1000) + topics + b"\0"
+    address, _, port = endpoint.partition(":")
+    with socket.create_connection((address, int(port)), _SECONDS) as s:
+        r = _Reader(_ask(s, _PRODUCE, 9, body, flexible=True))
+    assert (r.varint(), r.text(), r.varint(), r.number("i")) == (2, topic.encode(), 2, 0), "another partition"
+    return r.number("h"), r.number("q")
 
 
 def _ask(s: socket.socket, key: int, version: int, body: bytes, *, flexible: bool = False) -> bytes:
@@ -126,6 +149,10 @@ def _topic(data: bytes) -> TopicMetadata:
 
 def _text(value: str) -> bytes:
     return struct.pack(">h", len(value)) + value.encode()
+
+
+def _compact(value: bytes) -> bytes:
+    return varint(len(value) + 1) + value
 
 
 def varint(number: int) -> bytes:

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from harness.admin.reassignment import reassign
+from kafka import errors
+
+from harness.admin.reassignment import lead, reassign
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.recording.metrics import total
@@ -17,11 +19,14 @@ from system_tests.lib import acks, expect, outages
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS
+from system_tests.lib.wire import produce_sequence
 from system_tests.lib.writers import Writers
 
 STREAMS = "kafka_server_ReplicaManager_FetchStreamCount"
 READ_AHEADS = "kafka_server_ReplicaManager_ProduceReadAheadsPerSec_total"
 SECONDS = 120.0
+RETAINED_BATCHES = 20
+PRODUCER_ID = 4711
 
 
 class Streams(RackTest):
@@ -73,6 +78,23 @@ class Streams(RackTest):
             kafka.kafka.start(["a1", "b1", "c1"])
             writers.wait_writable()
             writers.finish()
+
+    def test_a_retry_is_recognized_after_later_batches(self) -> None:
+        """A producer fills a new leader's history before it retries the batches that the old leader appended."""
+        with self.racks(self.spec("a:1,b:1,c:1", settings=PATIENT), outages.ALLOWED, shared=False) as kafka:
+            self.topics(kafka).create("orders", [[1, 2, 3]], **TWO_RACKS)
+            sequences = list(range(RETAINED_BATCHES))
+            first, later = sequences[:5], sequences[5:]
+            assert [offset_of(kafka, 1, sequence) for sequence in first] == first
+            reassign(kafka.kafka, "orders", {0: [2, 3, 1]}, SECONDS)
+            lead(kafka.kafka, "orders", [0], SECONDS)
+            assert [offset_of(kafka, 2, sequence) for sequence in later + first] == later + first
+
+            kafka.kafka.stop("b1")
+            kafka.kafka.start("b1")
+            lead(kafka.kafka, "orders", [0], SECONDS)
+            assert [offset_of(kafka, 2, sequence) for sequence in sequences] == sequences
+            assert len(stored(kafka.broker(2), "orders")) == RETAINED_BATCHES
 
     @needs_networks
     def test_a_compacted_log_is_copied_under_a_throttle(self) -> None:
@@ -148,6 +170,18 @@ class Streams(RackTest):
             assert kafka.metric(READ_AHEADS) >= len(sent)
 
 
+def offset_of(kafka: KafkaRacks, leader: int, sequence: int) -> int:
+    """Sends a batch to `orders`, again after retriable errors, and returns the acknowledged offset."""
+
+    def acknowledged() -> tuple[int] | Pending:
+        code, offset = produce_sequence(kafka.broker(leader).node.endpoint, "orders", PRODUCER_ID, sequence)
+        error = errors.for_code(code)
+        assert not code or error.retriable, f"sequence {sequence} failed with {error.__name__}"
+        return Pending(error.__name__) if code else (offset,)
+
+    return wait_for(f"sequence {sequence} to be acknowledged", acknowledged, SECONDS, at_once=AssertionError)[0]
+
+
 def wait_same_bytes(kafka: KafkaRacks, log: str) -> None:
     """Asserts that no replica differs from the longest one, and waits until all have its length."""
 
@@ -156,4 +190,4 @@ def wait_same_bytes(kafka: KafkaRacks, log: str) -> None:
         assert copies[-1] and all(copies[-1].startswith(copy) for copy in copies), f"the replicas of {log} differ"
         return len(copies[0]) == len(copies[-1]) or Pending(f"sizes {[len(copy) for copy in copies]}")
 
-    wait_for(f"the replicas of {log} to have the same size", probe, SECONDS)
+    wait_for(f"the replicas of {log} to have the same size", probe, SECONDS, at_once=AssertionError)
