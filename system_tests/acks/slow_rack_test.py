@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.load_service import Acks
 from system_tests.lib import acks, expect
 from system_tests.lib.base import RackTest
@@ -21,19 +22,27 @@ class SlowRack(RackTest):
             topics = self.topics(kafka)
             topics.create("two", [[1, 2, 3]], min_insync_replicas=2, min_insync_racks=2)
             topics.create("three", [[1, 2, 3]], min_insync_replicas=2, min_insync_racks=3)
-            # The first ones wait for the electable set, however long that takes on a busy machine.
-            near = self.produce(kafka, "near", "two", 200, acks=acks.QUORUM, rate=20)
             slow = {"rate": 5, "close_seconds": 60}  # no more than five unanswered requests fit a round trip or two
+            # The first records wait for the electable set, and later ones behind them. A busy machine makes answers
+            # late and never early, so one early answer shows that the far rack is not waited for.
+            producer = self.producer(kafka, "near", "two", acks=acks.QUORUM, **slow)
+            wait_for("an answer that did not wait for the far rack", lambda: has_near_answer(producer.records()), 90)
+            near = producer.end()
             entire = self.produce(kafka, "entire", "two", 20, **slow)
             far = self.produce(kafka, "far", "three", 20, acks=acks.QUORUM, **slow)
-            for sent, records in ((near, 200), (entire, 20), (far, 20)):
+            for sent, records in ((near, len(near)), (entire, 20), (far, 20)):
                 expect.all_acknowledged(sent, records)
-            # A busy machine makes answers late, and never early: the fastest shows what is not waited for.
-            assert fastest_ms(near) < FAR_MS, f"{fastest_ms(near):.0f} ms at least, though two racks are near"
             for name, sent in (("acks=all", entire), ("three racks", far)):
                 assert fastest_ms(sent) >= 0.9 * FAR_MS, f"{name}: answered in {fastest_ms(sent):.0f} ms"
             expect.once_each([near, entire], self.read(kafka, "two"))
             expect.once_each([far], self.read(kafka, "three"))
+
+
+def has_near_answer(sent: Acks) -> bool | Pending:
+    """True if a record was acknowledged in less than a round trip to the far rack."""
+    if not sent.ok:
+        return Pending(f"{sent.counts}")
+    return fastest_ms(sent) < FAR_MS or Pending(f"{fastest_ms(sent):.0f} ms at least, though two racks are near")
 
 
 def fastest_ms(sent: Acks) -> float:
