@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.load_service import Acks
 from system_tests.lib import acks, expect
@@ -22,7 +24,8 @@ class SlowRack(RackTest):
             topics = self.topics(kafka)
             topics.create("two", [[1, 2, 3]], min_insync_replicas=2, min_insync_racks=2)
             topics.create("three", [[1, 2, 3]], min_insync_replicas=2, min_insync_racks=3)
-            slow = {"rate": 5, "close_seconds": 60}  # no more than five unanswered requests fit a round trip or two
+            # No more than five unanswered requests fit a round trip or two.
+            slow: dict[str, Any] = {"rate": 5, "close_seconds": 60}
             # The first records wait for the electable set, and later ones behind them. A busy machine makes answers
             # late and never early, so one early answer shows that the far rack is not waited for.
             producer = self.producer(kafka, "near", "two", acks=acks.QUORUM, **slow)
