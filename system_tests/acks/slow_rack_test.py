@@ -24,20 +24,21 @@ class SlowRack(RackTest):
             topics = self.topics(kafka)
             topics.create("two", [[1, 2, 3]], min_insync_replicas=2, min_insync_racks=2)
             topics.create("three", [[1, 2, 3]], min_insync_replicas=2, min_insync_racks=3)
+            near = self.produce(kafka, "near", "two", 200, acks=acks.QUORUM, rate=20)
             # No more than five unanswered requests fit a round trip or two.
             slow: dict[str, Any] = {"rate": 5, "close_seconds": 60}
-            # The first records wait for the electable set, and later ones behind them. A busy machine makes answers
-            # late and never early, so one early answer shows that the far rack is not waited for.
-            producer = self.producer(kafka, "near", "two", acks=acks.QUORUM, **slow)
+            # All of those 200 can queue behind the first electable set. A busy machine makes answers late and never
+            # early, so one early answer to a slower producer shows that the far rack is not waited for.
+            producer = self.producer(kafka, "probe", "two", acks=acks.QUORUM, **slow)
             wait_for("an answer that did not wait for the far rack", lambda: has_near_answer(producer.records()), 90)
-            near = producer.end()
+            probe = producer.end()
             entire = self.produce(kafka, "entire", "two", 20, **slow)
             far = self.produce(kafka, "far", "three", 20, acks=acks.QUORUM, **slow)
-            for sent, records in ((near, len(near)), (entire, 20), (far, 20)):
+            for sent, records in ((near, 200), (probe, len(probe)), (entire, 20), (far, 20)):
                 expect.all_acknowledged(sent, records)
             for name, sent in (("acks=all", entire), ("three racks", far)):
                 assert fastest_ms(sent) >= 0.9 * FAR_MS, f"{name}: answered in {fastest_ms(sent):.0f} ms"
-            expect.once_each([near, entire], self.read(kafka, "two"))
+            expect.once_each([near, probe, entire], self.read(kafka, "two"))
             expect.once_each([far], self.read(kafka, "three"))
 
 
