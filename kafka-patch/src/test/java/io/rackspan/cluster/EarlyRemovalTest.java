@@ -111,6 +111,20 @@ final class EarlyRemovalTest extends StalledFollowerTest {
     }
 
     @Test
+    void settingsChangeWhileBrokerRuns() throws Exception {
+        restart(EarlyRemovalConfigs.EARLY_REMOVAL_ENABLE, "false");
+        configure("", EarlyRemovalConfigs.EARLY_REMOVAL_ENABLE, "true");
+        configure("", EarlyRemovalConfigs.EARLY_REMOVAL_LAG_MS, "20000");
+        assertNobodyIsRemoved(2);
+        configure("1", EarlyRemovalConfigs.EARLY_REMOVAL_ENABLE, "false");
+        configure("", EarlyRemovalConfigs.EARLY_REMOVAL_LAG_MS, null);
+        assertNobodyIsRemoved(2);
+        configure("1", EarlyRemovalConfigs.EARLY_REMOVAL_ENABLE, null);
+        pass(1_000 + ROUND_MS, 2);
+        assertEquals(List.of(1, 2), proposed());
+    }
+
+    @Test
     void remainingReplicasMustSpanRacks() {
         lead(TWO_RACKS, 1, 2, 4);
         assertNobodyIsRemoved(4);

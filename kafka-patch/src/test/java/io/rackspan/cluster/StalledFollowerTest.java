@@ -2,6 +2,7 @@
 package io.rackspan.cluster;
 
 import org.apache.kafka.common.DirectoryId;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.metadata.BrokerRegistrationChangeRecord;
 import org.apache.kafka.common.metadata.PartitionChangeRecord;
 import org.apache.kafka.common.protocol.Errors;
@@ -74,6 +75,11 @@ abstract class StalledFollowerTest extends LeaderTest {
     void accept(Integer... isr) {
         assertEquals(List.of(isr), proposed());
         broker.controllerNotes();
+    }
+
+    /** Sets a dynamic setting of a broker, or with an empty name the cluster default. */
+    void configure(String node, String name, String value) {
+        broker.publish(LeaderFixture.config(ConfigResource.Type.BROKER, node, name, value));
     }
 
     void fence(int id) {

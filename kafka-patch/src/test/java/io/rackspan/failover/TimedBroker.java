@@ -49,8 +49,8 @@ final class TimedBroker implements AutoCloseable {
         this.time = time;
         this.contacts = new PeerContacts(time);
         // The cluster sends the heartbeats by its own clock, so the reporter's timer has nothing to do.
-        this.reporter =
-            new ContactReporter(id, settings, FETCH_WAIT_MS, contacts, () -> BrokerState.RUNNING, () -> { }, time);
+        this.reporter = new ContactReporter(id, () -> settings, FETCH_WAIT_MS, contacts, () -> BrokerState.RUNNING,
+            () -> { }, time);
     }
 
     static Uuid directory(int id) {

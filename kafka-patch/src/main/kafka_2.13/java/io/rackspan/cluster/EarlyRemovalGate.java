@@ -62,7 +62,7 @@ public final class EarlyRemovalGate {
     private Integer leaderEpoch;
     private boolean hasDeferredWrites = false;
 
-    /** @param watch null if early removal is turned off */
+    /** @param watch null in Kafka's own tests */
     EarlyRemovalGate(RackGates racks, QuorumGates gates, StallWatch watch, Time time, Host host) {
         this.racks = racks;
         this.partition = racks.partition();
@@ -88,7 +88,8 @@ public final class EarlyRemovalGate {
         UnifiedLog log = partition.log();
         boolean isNewEpoch = leaderEpoch == null || leaderEpoch != epoch;
         leaderEpoch = log == null ? null : epoch;
-        if (log == null || !isInForce()) {
+        // Followers that were removed before the setting was turned off are watched until they are back
+        if (log == null || !isInForce() || !watch.settings().isEnabled() && removedCount() == 0) {
             followers = NOBODY;
             return false;
         }
@@ -211,7 +212,8 @@ public final class EarlyRemovalGate {
         int id = follower.id;
         long awaited = follower.lag.awaited();
         return isMember(id) && end(id) < awaited && follower.mayBeProposed() && isInForce() && !gates.elr().holds()
-            && !host.isAdding.test(id) && id != gates.electable().successor() && isReplicated(awaited, false);
+            && watch.settings().isEnabled() && !host.isAdding.test(id) && id != gates.electable().successor()
+            && isReplicated(awaited, false);
     }
 
     /** Call it when the partition's state has the pending shrink, before the write lock is released. */

@@ -11,7 +11,7 @@ final class FollowerLag {
     private static final long NONE = -1;
 
     private final FollowerPace pace;
-    private final StallWatch.Settings settings;
+    private final long startupMs;
     private long seenLogEnd;
     private long awaited = NONE;
     private long awaitedSinceMs;
@@ -21,9 +21,9 @@ final class FollowerLag {
     private boolean isOverdue;
     private volatile boolean isLagging;
 
-    FollowerLag(FollowerPace pace, StallWatch.Settings settings, long logEnd) {
+    FollowerLag(FollowerPace pace, long startupMs, long logEnd) {
         this.pace = pace;
-        this.settings = settings;
+        this.startupMs = startupMs;
         this.seenLogEnd = logEnd;
     }
 
@@ -53,7 +53,7 @@ final class FollowerLag {
             awaitsFirstFetch = !hasFetched;
         }
         delayMs = nowMs - awaitedSinceMs;
-        if (delayMs >= pace.limitMs() + (awaitsFirstFetch ? settings.startupMs() : 0) || isSilent(nowMs)) {
+        if (delayMs >= pace.limitMs() + (awaitsFirstFetch ? startupMs : 0) || isSilent(nowMs)) {
             isOverdue = true;
             isLagging = true;
         }
@@ -109,6 +109,6 @@ final class FollowerLag {
      */
     boolean isStalled(long nowMs) {
         return isOverdue && isReplicatedElsewhere()
-            && (nowMs - replicatedSinceMs >= settings.thresholdMs() || isSilent(nowMs));
+            && (nowMs - replicatedSinceMs >= pace.thresholdMs() || isSilent(nowMs));
     }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.cluster;
 
+import java.util.function.Supplier;
+
 /**
  * What a leader has learned about another broker across all partitions: its usual replication delay, and whether it
  * has stopped fetching. Times are those of {@link StallWatch#clockMs}. Only {@link #fetched} is called outside the
@@ -17,20 +19,24 @@ final class FollowerPace {
     private static final double SAMPLE_WEIGHT = 0.25;
     private static final long NO_SAMPLE = -1;
 
-    private final long thresholdMs;
+    private final Supplier<StallWatch.Settings> settings;
     private double usualDelayMs = ASSUMED_DELAY_MS;
     private boolean isMeasured = false;
     private long slowestSampleMs = NO_SAMPLE;
     private volatile long fetchedAtMs;
     private volatile boolean isSuspected = false;
 
-    FollowerPace(long thresholdMs) {
-        this.thresholdMs = thresholdMs;
+    FollowerPace(Supplier<StallWatch.Settings> settings) {
+        this.settings = settings;
+    }
+
+    long thresholdMs() {
+        return settings.get().thresholdMs();
     }
 
     /** The time after which an append is overdue. A fetch cycle can double the delay of a distant follower. */
     long limitMs() {
-        return thresholdMs + 2 * (long) usualDelayMs;
+        return thresholdMs() + 2 * (long) usualDelayMs;
     }
 
     /** Records the delay of one append. It is capped, so that a long stall does not hide the next one. */

@@ -57,11 +57,11 @@ public final class StallWatch {
         }
     }
 
-    private final Settings settings;
     private final Scheduler scheduler;
     private final Time time;
     private final Runnable removalListener;
     private final Map<Integer, FollowerPace> paces = new ConcurrentHashMap<>();
+    private volatile Settings settings;
     private volatile long clockMs = 0;
 
     // Guarded by this
@@ -93,10 +93,14 @@ public final class StallWatch {
         return count;
     }
 
-    /** Returns the watch of this ISR listener, or null if it has none or early removal is turned off. */
+    /** Returns the watch of this ISR listener, or null if it has none. */
     public static StallWatch of(Object listener) {
-        StallWatch watch = listener instanceof Provider provider ? provider.stallWatch() : null;
-        return watch != null && watch.settings.isEnabled ? watch : null;
+        return listener instanceof Provider provider ? provider.stallWatch() : null;
+    }
+
+    /** Takes over changed settings. Each partition must then be told that its metadata has changed. */
+    public void reconfigure(AbstractConfig config) {
+        settings = Settings.of(config);
     }
 
     Settings settings() {
@@ -109,7 +113,7 @@ public final class StallWatch {
     }
 
     FollowerPace pace(int broker) {
-        return paces.computeIfAbsent(broker, id -> new FollowerPace(settings.thresholdMs));
+        return paces.computeIfAbsent(broker, id -> new FollowerPace(this::settings));
     }
 
     void markRemoval() {

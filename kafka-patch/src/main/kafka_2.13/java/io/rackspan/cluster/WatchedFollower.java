@@ -35,7 +35,7 @@ final class WatchedFollower {
         this.id = id;
         this.watch = watch;
         this.pace = watch.pace(id);
-        this.lag = new FollowerLag(pace, watch.settings(), logEnd);
+        this.lag = new FollowerLag(pace, watch.settings().startupMs(), logEnd);
     }
 
     /** Needs no lock. */

@@ -34,7 +34,7 @@ public final class ContactReporter implements MetadataPublisher {
     /** The wait of an idle fetch that the controller's timeout allows for. A longer wait does not count as silence. */
     private static final int USUAL_FETCH_WAIT_MS = FailoverConfigs.MIN_TIMEOUT_MS / 2;
 
-    private final FailoverSettings settings;
+    private final Supplier<FailoverSettings> configured;
     private final int extraFetchWaitMs;
     private final PeerContacts contacts;
     private final FetchPartners partners;
@@ -46,15 +46,18 @@ public final class ContactReporter implements MetadataPublisher {
     private final ScheduledExecutorService timer =
         Executors.newSingleThreadScheduledExecutor(ThreadUtils.createThreadFactory("contact-reporter", true));
     private RackRules rules = RackRules.NONE;
+    private volatile FailoverSettings settings;
     private volatile ScheduledFuture<?> heartbeats;
 
     /**
+     * @param configured   the current settings, to which an earlier publisher applies dynamic changes
      * @param fetchWaitMs  this broker's replica.fetch.wait.max.ms
      * @param heartbeatNow sends a heartbeat, or another one as soon as the one in flight is answered
      */
-    public ContactReporter(int brokerId, FailoverSettings settings, int fetchWaitMs, PeerContacts contacts,
+    public ContactReporter(int brokerId, Supplier<FailoverSettings> configured, int fetchWaitMs, PeerContacts contacts,
                            Supplier<BrokerState> state, Runnable heartbeatNow, Time time) {
-        this.settings = settings;
+        this.configured = configured;
+        this.settings = configured.get();
         this.extraFetchWaitMs = Math.max(0, fetchWaitMs - USUAL_FETCH_WAIT_MS);
         this.contacts = contacts;
         this.partners = new FetchPartners(brokerId);
@@ -70,14 +73,12 @@ public final class ContactReporter implements MetadataPublisher {
 
     @Override
     public void onMetadataUpdate(MetadataDelta delta, MetadataImage image, LoaderManifest manifest) {
-        if (settings.isOff()) {
-            return;
-        }
         partners.update(delta, image, time.hiResClockMs());
         RackRules before = rules;
         rules = before.updated(image.features(), image.configs());
-        if (rules != before) {
-            setReporting(RackspanVersion.hasEarlyFailover(rules.level()) && rules.requiresRacks());
+        if (rules != before || delta.configsDelta() != null) {
+            settings = configured.get();
+            setReporting(!settings.isOff() && RackspanVersion.hasEarlyFailover(rules.level()) && rules.requiresRacks());
         }
     }
 

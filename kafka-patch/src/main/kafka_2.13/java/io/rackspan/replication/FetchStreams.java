@@ -14,6 +14,7 @@ import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 
 import com.yammer.metrics.core.Meter;
 
+import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.RackRules;
 
@@ -37,7 +38,6 @@ public final class FetchStreams {
 
     private final ReplicaManager replicas;
     private final ReplicaQuota quota;
-    private final boolean enabled;
     private final Meter starts;
     private final Map<String, WaitingFetches> byConnection = new ConcurrentHashMap<>();
     /** The lists are immutable. */
@@ -46,10 +46,9 @@ public final class FetchStreams {
     private final ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(THREADS,
         ThreadUtils.createThreadFactory("fetch-stream-%d", true), new ThreadPoolExecutor.DiscardPolicy());
 
-    public FetchStreams(ReplicaManager replicas, ReplicaQuota quota, boolean enabled, KafkaMetricsGroup metrics) {
+    public FetchStreams(ReplicaManager replicas, ReplicaQuota quota, KafkaMetricsGroup metrics) {
         this.replicas = replicas;
         this.quota = quota;
-        this.enabled = enabled;
         this.starts = metrics.newMeter(STARTS, "streams", TimeUnit.SECONDS);
         metrics.newGauge(COUNT, byConnection::size);
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
@@ -57,8 +56,9 @@ public final class FetchStreams {
 
     /** True if the request belongs to a stream and this broker serves streams. Otherwise it is an ordinary fetch. */
     public boolean accepts(FetchRequest request, RackRules rules) {
-        return enabled && rules != null && RackspanVersion.hasPipelining(rules.level()) &&
-            request.isFromFollower() && StreamFields.Request.of(request.data()) != null;
+        return rules != null && RackspanVersion.hasPipelining(rules.level()) &&
+            request.isFromFollower() && StreamFields.Request.of(request.data()) != null &&
+            replicas.config().getBoolean(PipeliningConfigs.FETCH_STREAM_ENABLE);
     }
 
     /**

@@ -51,9 +51,8 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
     private final ReplicaQuota quota;
     private final Function0<MetadataVersion> metadataVersion;
     private final Function0<Object> brokerEpoch;
-    private final boolean enabled;
-    private final long minRoundTripNanos;
 
+    private long minRoundTripNanos;
     private boolean wanted;
     private long nextReviewNanos = System.nanoTime();
     private long nextAttemptNanos = nextReviewNanos;
@@ -73,20 +72,16 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         this.quota = quota;
         this.metadataVersion = metadataVersion;
         this.brokerEpoch = brokerEpoch;
-        // A stream sends records at once, which would ignore a minimum size.
-        this.enabled = config.getBoolean(PipeliningConfigs.FETCH_STREAM_ENABLE) && config.replicaFetchMinBytes() <= 1;
-        this.minRoundTripNanos =
-            TimeUnit.MILLISECONDS.toNanos(config.getInt(PipeliningConfigs.FETCH_STREAM_MIN_RTT_MS));
     }
 
     @Override
     public ResultWithPartitions<Optional<ReplicaFetch>> buildFetch(
         Map<TopicPartition, PartitionFetchState> partitions) {
-        boolean reviewed = enabled && review(partitions.keySet());
+        boolean reviewed = review(partitions.keySet());
         if (connection.isStreaming()) {
             Set<TopicPartition> offline = positions.update(partitions, reviewed);
             if (!wanted || stream.positions().isEmpty()) {
-                end("no partition needs it", 0);
+                end("no partition needs it, or streams are turned off", 0);
             } else if (window.roundTripNanos() < minRoundTripNanos / 2) {
                 end("the leader is near", RETRY_NANOS);
             } else {
@@ -123,7 +118,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         }
     }
 
-    /** Decides at intervals whether the partitions call for a stream, and returns whether it did so now. */
+    /** Decides at intervals whether the settings and partitions call for a stream. Returns true if it did so now. */
     private boolean review(Set<TopicPartition> partitions) {
         long now = System.nanoTime();
         if (now - nextReviewNanos < 0) {
@@ -131,8 +126,15 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         }
         nextReviewNanos = now + REVIEW_NANOS;
         RackRules rules = replicas.metadataCache() == null ? null : replicas.metadataCache().rackRules();
+        // A stream sends records at once, which would ignore a minimum size.
         wanted = rules != null && RackspanVersion.hasPipelining(rules.level()) &&
+            config.getBoolean(PipeliningConfigs.FETCH_STREAM_ENABLE) && config.replicaFetchMinBytes() <= 1 &&
             partitions.stream().anyMatch(partition -> rules.minRacks(partition.topic()) > 1);
+        long configured = TimeUnit.MILLISECONDS.toNanos(config.getInt(PipeliningConfigs.FETCH_STREAM_MIN_RTT_MS));
+        if (!wanted || configured != minRoundTripNanos) {
+            nextAttemptNanos = now; // The reason for a pause may not hold under the next settings.
+        }
+        minRoundTripNanos = configured;
         return true;
     }
 

@@ -4,10 +4,12 @@ package org.apache.kafka.controller;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.utils.Time;
 
+import io.rackspan.common.FailoverConfigs;
 import io.rackspan.common.FailoverSettings;
 import io.rackspan.failover.FailoverMetrics;
 
 import java.util.ArrayDeque;
+import java.util.Map;
 import java.util.Queue;
 import java.util.function.Supplier;
 
@@ -20,9 +22,12 @@ public final class SimulatedFailover {
 
     public SimulatedFailover(SimulatedController controller, FailoverSettings settings, Time time) {
         SimulatedManagers managers = controller.managers;
+        Map<String, Object> properties = Map.of(FailoverConfigs.FENCING_ENABLE, settings.fencesEarly(),
+            FailoverConfigs.HANDOVER_ENABLE, settings.handsOver(),
+            FailoverConfigs.FENCING_TIMEOUT_MS, settings.timeoutMs());
         this.controller = controller;
         this.failover = new EarlyFailover(new EarlyFailover.Managers(managers.features(), managers.cluster(),
-            managers.replication(), managers.configs()), settings, new FailoverMetrics(), time, events::add);
+            managers.replication(), managers.configs()), properties, new FailoverMetrics(), time, events::add);
     }
 
     /** Hands over the report in a heartbeat, and commits what follows from it. */

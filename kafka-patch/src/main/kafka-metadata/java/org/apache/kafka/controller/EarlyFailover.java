@@ -5,6 +5,7 @@ import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
+import io.rackspan.common.DynamicSettings;
 import io.rackspan.common.FailoverSettings;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.failover.ContactReport;
@@ -13,6 +14,7 @@ import io.rackspan.failover.Reachability;
 import io.rackspan.failover.Witnesses;
 
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -37,16 +39,17 @@ final class EarlyFailover {
     private static final int REST_FACTOR = 4;
 
     private final Managers managers;
-    private final FailoverSettings settings;
+    private final Map<String, ?> serverProperties;
     private final FailoverMetrics metrics;
     private final Time time;
     private final Submit submit;
     private Term term;
     private long restUntilMs = Long.MIN_VALUE;
 
-    EarlyFailover(Managers managers, FailoverSettings settings, FailoverMetrics metrics, Time time, Submit submit) {
+    EarlyFailover(Managers managers, Map<String, ?> serverProperties, FailoverMetrics metrics, Time time,
+                  Submit submit) {
         this.managers = managers;
-        this.settings = settings;
+        this.serverProperties = serverProperties;
         this.metrics = metrics;
         this.time = time;
         this.submit = submit;
@@ -67,6 +70,8 @@ final class EarlyFailover {
             return ControllerResult.of(List.of(), null);
         }
         Term now = term();
+        FailoverSettings settings = FailoverSettings.of(DynamicSettings.resolve(serverProperties,
+            managers.configs.clusterConfig(), managers.configs.currentControllerConfig()));
         Reachability view = now.witnesses.observe(managers.brokers.brokerRegistrations().values(), settings, nowMs);
         List<ApiMessageAndVersion> records = now.silent.step(view, nowMs);
         if (records.isEmpty()) {
