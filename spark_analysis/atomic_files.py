@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import os
 from collections.abc import Iterator
 from pathlib import Path
@@ -51,6 +52,21 @@ def take_place(path: Location) -> None:
         path.replace(old)
         remove(old)
     _beside(path).replace(path)
+
+
+@contextlib.contextmanager
+def locked(folder: Location) -> Iterator[None]:
+    """Keeps other writers out of a folder for the time of a block. A remote folder has no lock."""
+    if not isinstance(folder, Path):
+        yield
+        return
+    handle = os.open(folder, os.O_RDONLY)
+    try:
+        with contextlib.suppress(OSError):  # NFS cannot lock a folder.
+            fcntl.flock(handle, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(handle)
 
 
 def _beside(path: Path) -> Path:

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import argparse
+import io
 import json
 import sys
 import traceback
 from pathlib import Path
 from typing import Any
 
+from spark_analysis import installed_spark, own_files
 from spark_analysis.errors import DEFECT, ENVIRONMENT, OK, USAGE, AnalysisError
 from spark_analysis.input import programs
 from spark_analysis.locations import Location, location
@@ -56,6 +58,9 @@ def main(argv: list[str] | None = None) -> int:
     )
     check.add_argument("--master", default=None, help="Spark master; default: from spark-submit, otherwise local[*]")
     verbs.add_parser("checker-version", help="print a digest of the checker's source code")
+    writable = verbs.add_parser("writable", help="exits with 2 if the output would replace a user's file")
+    writable.add_argument("output", choices=("report", "check"), help="the verb that will write")
+    writable.add_argument("out", type=location, metavar="FOLDER", help="its --out folder")
     check_gates = verbs.add_parser("gates", help="validate a gate file; exits with 2 if it is not valid")
     check_gates.add_argument("file", type=Path, metavar="FILE", help="YAML file of gates")
     lost_records = verbs.add_parser(
@@ -81,6 +86,8 @@ def main(argv: list[str] | None = None) -> int:
             metavar="FILE",
             help="YAML file of gates; exits with 1 if a gate is missed",
         )
+    if isinstance(sys.stdout, io.TextIOWrapper) and sys.stdout.encoding.lower() != "utf-8":
+        sys.stdout.reconfigure(errors="replace")
     try:
         return _run(parser.parse_args(argv))
     except AnalysisError as e:
@@ -103,6 +110,13 @@ def _run(options: argparse.Namespace) -> int:
     """Runs the verb. Modules that need Spark, or draw, are imported by the verbs that need them: their import takes a
     while, and `recompute` and `gates` work where Spark is not installed.
     """
+    installed_spark.select(getattr(options, "master", None))
+    if options.verb == "writable":
+        if options.output == "report":
+            own_files.require_report(options.out)
+        else:
+            own_files.require_files(options.out, own_files.CHECK_PAGES)
+        return OK
     if options.verb == "check":
         from spark_analysis.checker.cli import write_check
 

@@ -10,6 +10,7 @@ from typing import Any
 
 from pyspark.sql import SparkSession
 
+from spark_analysis import own_files
 from spark_analysis.atomic_files import folder_aside
 from spark_analysis.errors import FAILED, AnalysisError
 from spark_analysis.input import kept_counts
@@ -95,6 +96,7 @@ def _compute(
 
 def write_tables(entries: Sequence[Entry], out: Location) -> int:
     """All tables in one folder each, a file a run; returns how many tables there are."""
+    own_files.require_tables(out)
     with folder_aside(out) as aside:
         for number, entry in enumerate(entries):
             for name, folder in entry.tables.items():
@@ -108,6 +110,7 @@ def write_report(
     paths: Sequence[Location], out: Location, master: str | None = None, cache: Location | None = None
 ) -> Location:
     """Writes the report of the runs into ``out`` and returns the page's path; a bad folder is named and skipped."""
+    own_files.require_report(out)
     report = timed()
     done = analyse(paths, Cache(cache or out / "cache", report), master, report)
     if not done.entries:

@@ -6,9 +6,10 @@ import os
 import sys
 from collections.abc import Iterable
 
+from pyspark.errors import PySparkRuntimeError
 from pyspark.sql import SparkSession
 
-from spark_analysis import class_archive
+from spark_analysis import class_archive, installed_spark
 from spark_analysis.errors import ENVIRONMENT, AnalysisError
 from spark_analysis.home import build_folder
 from spark_analysis.locations import Location, endpoint, in_object_store
@@ -44,6 +45,7 @@ def session(
     writes. Raises AnalysisError (exit code 4) if one is in an object store and the jars for that are not here; with
     spark-submit they are what was submitted.
     """
+    installed_spark.select(master)
     os.environ.setdefault("PYSPARK_DRIVER_PYTHON", sys.executable)
     builder = SparkSession.builder.appName("spark_analysis")
     submitted = "SPARK_ENV_LOADED" in os.environ and master is None
@@ -58,18 +60,30 @@ def session(
                 os.environ.setdefault(name, "127.0.0.1")
             for name, value in local_settings(input_bytes, java_options).items():
                 builder = builder.config(name, value)
-    spark = (
+    spark = _start(
         builder.config("spark.ui.enabled", "false")
         .config("spark.ui.showConsoleProgress", "false")
         # Or PySpark sends the line of its caller to the JVM with every expression, in several calls.
         .config("spark.python.sql.dataFrameDebugging.enabled", "false")
         .config("spark.sql.session.timeZone", "UTC")
-        .getOrCreate()
     )
     context = spark.sparkContext
     context.setLogLevel("ERROR")
     context.pythonExec = executor_python(str(context.master), context.getConf().get("spark.pyspark.python"))
     return spark
+
+
+def _start(builder: SparkSession.Builder) -> SparkSession:
+    try:
+        return builder.getOrCreate()
+    except PySparkRuntimeError as e:
+        given = [name for name in sorted(os.environ) if name.startswith(("SPARK_", "PYSPARK_", "JAVA_", "HADOOP_"))]
+        raise AnalysisError(
+            "Spark did not start",
+            observed=str(e).splitlines()[0],
+            do=f"use a JDK 17 to 25, and check these variables: {', '.join(given)}",
+            code=ENVIRONMENT,
+        ) from e
 
 
 def executor_python(master: str, configured: str | None) -> str:

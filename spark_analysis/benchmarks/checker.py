@@ -50,6 +50,7 @@ def one(scratch: Path, records: int, memory: str, seed: int, master: str | None)
     (scratch / "spill").mkdir()
     more = {
         "SPARK_LOCAL_DIRS": str(scratch / "spill"),
+        "SPARK_HOME": "",
         "PYSPARK_SUBMIT_ARGS": f"--driver-memory {memory} pyspark-shell",
     }
     command = [sys.executable, "-m", "spark_analysis", "check", str(run), "--out", str(scratch / "out")]

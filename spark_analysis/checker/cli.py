@@ -9,7 +9,7 @@ import time
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 
-from spark_analysis.atomic_files import write_aside
+from spark_analysis import own_files
 from spark_analysis.checker.check import ANOMALIES, UNKNOWN, CheckResult, check
 from spark_analysis.checker.history import read_history, require_replicas
 from spark_analysis.checker.page import page, text
@@ -49,6 +49,7 @@ def write_check(
     AnalysisError if there is no run.
     """
     started = time.monotonic()
+    own_files.require_files(out, own_files.CHECK_PAGES)
     out.mkdir(parents=True, exist_ok=True)
     verdicts: list[CheckResult] = []
     errors: list[AnalysisError] = []
@@ -65,8 +66,7 @@ def write_check(
         print(f"[{time.monotonic() - started:5.1f} s] {said}", file=sys.stderr, flush=True)
         texts = [str(e) for e in errors]
         document = json.dumps({"runs": [v.plain() for v in verdicts], "errors": texts}, indent=1, default=str)
-        write_aside(out / "check.json", document + "\n")
-        write_aside(out / "check.html", page(verdicts, texts))
+        own_files.write(out, {"check.json": document + "\n", "check.html": page(verdicts, texts)})
         print(json.dumps(brief), flush=True)
     codes = {EXIT[v.state] for v in verdicts} | {e.code for e in errors}
     if not codes:

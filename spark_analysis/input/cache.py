@@ -7,14 +7,10 @@ made in its place, `entry.json` as the last. A damaged one is made again.
 
 from __future__ import annotations
 
-import contextlib
-import fcntl
 import hashlib
 import json
-import os
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from pathlib import Path
 from typing import Any
 
 import pyarrow as pa
@@ -22,7 +18,8 @@ import pyarrow.parquet as pq
 import pyspark
 from pyspark.sql import DataFrame
 
-from spark_analysis.atomic_files import new_aside, take_place
+from spark_analysis import own_files
+from spark_analysis.atomic_files import locked, new_aside, take_place
 from spark_analysis.input import programs, schemas
 from spark_analysis.input.folders import Folder
 from spark_analysis.input.kept_counts import FOLDER, Counts, folder_of, write_run
@@ -78,6 +75,9 @@ class Cache:
     ) -> Entry:
         """Writes an entry, in the place of an older one of the same run."""
         where = self._place(folder)
+        self.root.mkdir(parents=True, exist_ok=True)
+        with locked(self.root):
+            own_files.require_cache_entry(where)
         aside = new_aside(where)
         (aside / "tables").mkdir()
         (aside / "part.json").write_text(json.dumps(part), encoding="utf-8")
@@ -87,26 +87,12 @@ class Cache:
         digests = {below(f, aside): sha256(f) for f in _kept(aside)}
         index = {"key": self.key(folder), "run": folder.id, "files": digests}
         (aside / "entry.json").write_text(json.dumps(index, indent=1), encoding="utf-8")
-        with _alone(self.root):
+        with locked(self.root):
             take_place(where)
             return _entry(where)
 
     def _place(self, folder: Folder) -> Location:
         return self.root / folder_of(folder.id)
-
-
-@contextlib.contextmanager
-def _alone(folder: Location) -> Iterator[None]:
-    """One report at a time: another one may be about to put the same entry in place. A remote folder has no lock."""
-    if not isinstance(folder, Path):
-        yield
-        return
-    handle = os.open(folder, os.O_RDONLY)
-    try:
-        fcntl.flock(handle, fcntl.LOCK_EX)
-        yield
-    finally:
-        os.close(handle)
 
 
 def _write(table: DataFrame | pa.Table, where: Location) -> None:

@@ -19,10 +19,11 @@ import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
+from spark_analysis import own_files
 from spark_analysis.atomic_files import folder_aside
 from spark_analysis.errors import ENVIRONMENT, FAILED, USAGE, AnalysisError
 from spark_analysis.input import programs
-from spark_analysis.locations import Location, copy_files, files, parquet
+from spark_analysis.locations import Location, copy_file, copy_files, files, parquet
 
 FOLDER, INDEX = "counts", "counts.json"
 VERSION = 1
@@ -91,6 +92,7 @@ def write(out: Location, runs: Mapping[str, Location], made: Mapping[str, Any]) 
         "runs": {run: folder_of(run) for run in runs},
         "files": {},
     }
+    own_files.require_counts(out)
     with folder_aside(out) as aside:
         for run, folder in runs.items():
             copy_files(folder, aside / folder_of(run))
@@ -104,13 +106,16 @@ def copy(kept: Kept, out: Location) -> None:
     """Copies the folder of a report into the place of another one; nothing is done where it is the same."""
     if out.resolve() == kept.folder.resolve():
         return
+    own_files.require_counts(out)
     with folder_aside(out) as aside:
-        copy_files(kept.folder, aside)
+        for name in (*_index(kept.folder)["files"], INDEX):
+            (aside / name).parent.mkdir(exist_ok=True)
+            copy_file(kept.folder / name, aside / name)
 
 
 def folder_of(run: str) -> str:
     """The name of a run's folder."""
-    return re.sub(r"[^\w.-]", "_", run)
+    return re.sub(r"[^\w.-]|^\.{0,2}$", "_", run)
 
 
 def read(folder: Location) -> Kept:
@@ -130,6 +135,8 @@ def read(folder: Location) -> Kept:
     if written != _digest(_canonical(index)):
         raise _damaged(folder / INDEX, f"its digest differs from the recorded one ({str(written)[:12]})")
     for name, digest in index["files"].items():
+        if name.startswith("/") or ".." in name.split("/"):
+            raise _damaged(folder / INDEX, f"it lists {name}, which is outside its folder")
         _check(folder / name, digest)
     return Kept(folder, index["program"], index["made"], [folder / name for name in index["runs"].values()])
 

@@ -7,7 +7,7 @@ import math
 from collections.abc import Callable
 from typing import Any
 
-from spark_analysis.atomic_files import write_aside
+from spark_analysis import own_files
 from spark_analysis.locations import Location
 from spark_analysis.report.markdown import summary
 from spark_analysis.report.render import draw, files, page
@@ -15,15 +15,11 @@ from spark_analysis.report.render import draw, files, page
 
 def write_page(document: dict[str, Any], out: Location, report: Callable[[str], None]) -> Location:
     """Writes report.json, report.md, pictures and report.html into a folder; returns the last one's path."""
-    out.mkdir(parents=True, exist_ok=True)
-    write_aside(out / "report.json", json.dumps(finite(document), indent=1, allow_nan=False) + "\n")
+    texts = {"report.json": json.dumps(finite(document), indent=1, allow_nan=False) + "\n"}
     report("drawing")
-    (out / "pictures").mkdir(exist_ok=True)
     drawn = draw(document)
-    for name, svg in files(drawn).items():
-        write_aside(out / "pictures" / name, svg)
-    write_aside(out / "report.md", summary(document))
-    write_aside(out / "report.html", page(document, drawn))
+    texts |= {f"pictures/{name.replace('/', '_')}": svg for name, svg in files(drawn).items()}
+    own_files.write(out, texts | {"report.md": summary(document), "report.html": page(document, drawn)})
     report("done")
     return out / "report.html"
 

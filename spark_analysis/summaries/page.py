@@ -9,8 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from spark_analysis import report
-from spark_analysis.atomic_files import write_aside
+from spark_analysis import own_files, report
 from spark_analysis.html_templates import rendered
 from spark_analysis.locations import Location
 from spark_analysis.report import markdown_table
@@ -33,10 +32,8 @@ def write(document: dict[str, Any], out: Location) -> Location:
     """Writes report.html, report.md and report.json, and returns the path of the first."""
     tables = [table for table in _tables(document) if table.rows]
     html = rendered(_TEMPLATE, {"number": number}, document=document, tables=tables, bars=_bars(document["summaries"]))
-    out.mkdir(parents=True, exist_ok=True)
-    write_aside(out / "report.json", json.dumps(document, indent=1, allow_nan=False) + "\n")
-    write_aside(out / "report.md", _markdown(document, tables))
-    write_aside(out / "report.html", html)
+    numbers = json.dumps(document, indent=1, allow_nan=False) + "\n"
+    own_files.write(out, {"report.json": numbers, "report.md": _markdown(document, tables), "report.html": html})
     return out / "report.html"
 
 
