@@ -14,7 +14,7 @@ from harness.common.atomic_files import write_aside
 from harness.common.errors import RackspanError
 from harness.common.wait import WaitTimeout, wait_for
 from harness.hosts.host import Capability, Host, Output, Process, ProcessState, did_not_end, state_from_stat
-from harness.network.namespaces import leave_network
+from harness.network.namespaces import reach_loopback
 from harness.spec.topology import Node
 
 MARKER = "RACKSPAN_CLUSTER_HOME"  # environment variable of every process of a cluster: the cluster's folder
@@ -103,10 +103,10 @@ class LocalBackend(Backend):
         return cls()
 
     def prepare(self) -> None:
-        leave_network()
+        reach_loopback()
 
     def enter(self) -> None:
-        leave_network()
+        reach_loopback()
 
     def leftovers(self, marker: str) -> list[tuple[Host, Process]]:
         return [(LocalHost(str(p.pid), "127.0.0.1", marker), p) for p in processes_with(MARKER, marker)]

@@ -16,6 +16,7 @@ from harness.benchmark.campaign import Campaign, Outage
 from harness.benchmark.existing_workload import ExistingWorkload
 from harness.benchmark.workload import Workload
 from harness.cli import report
+from harness.cli.network_rights import acquire_network_rights
 from harness.cli.options import BlockOption, ReportFolderOption, RoundsOption, WarmupOption
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import BUILD, JAVA, NETWORKS, install
@@ -76,15 +77,19 @@ def bench(
     target = _existing(bootstrap_server, command_config, backend)
     chosen = campaigns.load(workload, ExistingWorkload if target else Workload)
     chosen = chosen.changed(rounds=rounds, seconds=block, warmup=warmup).on(backend)
+    to = to or output_root() / "build" / "bench" / chosen.name
+    report.check_folder(to)
     progress = ConsoleProgress()
     backends = {part.backend if isinstance(part, Outage) else part.cluster.backend for part in chosen.parts}
     install([JAVA, *([NETWORKS] if "netns" in backends else [])], progress)
     if target:
         _build_clients(progress)
+    elif "netns" in backends:
+        acquire_network_rights()
     runs, failed = _parts(chosen, seed, progress, target)
     for line in failed:
         err.print(f"not measured: {line}", markup=False)
-    page = report.write(runs, to or output_root() / "build" / "bench" / chosen.name, progress)
+    page = report.write(runs, to, progress)
     reported = json.loads(page.with_name("report.json").read_text(encoding="utf-8"))
     lines = [line for run in reported["runs"] for line in [*run["findings"], *run["warnings"]]]
     for line in [*lines, *(line for trials in reported["trials"] for line in trials["findings"])]:

@@ -277,6 +277,18 @@ def _code(done: Finished) -> Exit:
     return Exit(done.code) if done.code in list(Exit) else Exit.DEFECT
 
 
+def check_folder(to: Path, output: str = "report") -> None:
+    """Raises RackspanError if a later report or check would replace a user's file, or could not be written."""
+    nearest = next(folder for folder in (to.absolute(), *to.absolute().parents) if os.path.lexists(folder))
+    if not nearest.is_dir() or not os.access(nearest, os.W_OK):
+        observed = f"{nearest} is not a writable folder"
+        raise usage_error(f"cannot write to {to}", observed=observed, do="choose another folder with --out")
+    if any(to.glob("*")):
+        done = run([*ANALYSIS, "writable", output, str(to.absolute())], lambda line: None)
+        if done.code:
+            raise _failure(str(to), done)
+
+
 def check_gates(gate: Path) -> None:
     """Raises RackspanError (exit code 2) if the analysis refuses a file of gates; computes nothing."""
     done = run([*ANALYSIS, "gates", str(gate.absolute())], lambda line: None)

@@ -13,6 +13,7 @@ import typer
 from harness.benchmark import workload
 from harness.benchmark.workload import Workload
 from harness.cli import report
+from harness.cli.network_rights import acquire_network_rights
 from harness.cli.options import BlockOption, ReportFolderOption, ResultsOption, RoundsOption, WarmupOption
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import BUILD, NETWORKS, install
@@ -122,9 +123,12 @@ def run(
     far, paused, one_producer = (
         on_jvm(w.changed(rounds=rounds, seconds=block, warmup=warmup), jvm or "quick") for w in shortened()
     )
+    to = to or output_root() / "build" / "report"
+    report.check_folder(to)
     progress = ConsoleProgress()
     install([*BUILD, NETWORKS], progress)
     build(progress)
+    acquire_network_rights()
     folder = (results or results_folder()).resolve()
     plan = test_stages.total(test_stages.run(plan_stages(folder), folder / "logs", progress, extra=1))
     rate = TRIAL_RATE if jvm == "quick" else OUTAGE_RATE
@@ -141,7 +145,7 @@ def run(
     ]
     if beside_stock := _with_delays(report.runs_folder(), one_producer, "skipping the stock comparison", progress):
         runs.append(beside_stock)
-    page = report.write(runs, to or output_root() / "build" / "report", progress)
+    page = report.write(runs, to, progress)
     reported = json.loads(page.with_name("report.json").read_text(encoding="utf-8"))
     outages = [part["outage"]["summary"] for part in reported["runs"] if part["outage"]]
     for line in (reported["verdict"]["text"], *outages, *reported["headline"], *reported["promises"]):

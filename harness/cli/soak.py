@@ -10,6 +10,7 @@ import typer
 
 from harness.backends import BACKENDS
 from harness.cli import report
+from harness.cli.network_rights import acquire_network_rights
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import JAVA, NETWORKS, install
 from harness.common.errors import Exit, usage_error
@@ -126,8 +127,11 @@ def soak(
     data |= {"links": {"default": link}} if link else {}
     spec = parse({**data, "backend": backend, "heap": HEAP, "metrics": False})
     kinds = kinds_of(faults, BACKENDS[spec.backend].capabilities)
+    report.check_folder(place, "check")
     progress = ConsoleProgress()
     install([JAVA, *([NETWORKS] if backend == "netns" else [])], progress)
+    if backend == "netns":
+        acquire_network_rights()
     err.print(f"seed {seed}", markup=False)
     done = run_soak(
         report.runs_folder(),

@@ -17,6 +17,7 @@ from harness.common.errors import RackspanError, environment_error
 from harness.common.installation import is_installed
 from harness.common.progress import Progress
 from harness.distribution.jdk import use_jdk
+from harness.network.namespaces import was_restarted
 
 _SYSTEMD = Path("/run/systemd/system")
 _POLICY = Path("/usr/sbin/policy-rc.d")  # asked by Debian's packages before they start a service
@@ -109,7 +110,7 @@ def _missing(needs: Sequence[Need]) -> list[Need]:
 
 
 def _can_install() -> bool:
-    return not is_installed() and os.geteuid() == 0 and shutil.which("apt-get") is not None
+    return not is_installed() and os.geteuid() == 0 and not was_restarted() and shutil.which("apt-get") is not None
 
 
 def _apt(packages: Sequence[str], progress: Progress) -> None:

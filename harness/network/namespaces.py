@@ -19,6 +19,7 @@ _RESTARTED = "RACKSPAN_RESTARTED"
 _libc = ctypes.CDLL(None, use_errno=True)
 _home: list[int] = []  # the network of this process before it entered another
 may_restart = False  # set by the command, which loses nothing when it begins again
+clusters_are_private = False  # set by a command whose clusters no other command has to reach
 
 
 def unshare(flags: int) -> None:
@@ -80,6 +81,23 @@ def leave_network() -> None:
         ) from e
 
 
+def reach_loopback() -> None:
+    """Moves this thread to the loopback addresses of local clusters. Raises RackspanError.
+
+    Only root can return from the network of an earlier cluster, but a private cluster can use the loopback there.
+    """
+    try:
+        leave_network()
+    except RackspanError:
+        if not clusters_are_private:
+            raise
+
+
+def was_restarted() -> bool:
+    """True if an ordinary user's command began again in a user namespace, where it only appears to be root."""
+    return bool(os.environ.get(_RESTARTED))
+
+
 def capable() -> bool:
     """True if this process may make networks and enter them."""
     for line in Path("/proc/self/status").read_text().splitlines():
@@ -125,7 +143,7 @@ def _with_user(path: str | None) -> None:
 
 def _restart(path: str | None) -> None:
     """Begins the program again inside the user namespace; returns only by raising."""
-    if not may_restart or os.environ.get(_RESTARTED):
+    if not may_restart or was_restarted():
         raise environment_error(
             "cannot enter a user namespace",
             observed="this process has several threads, and a non-root process must have only one to enter",

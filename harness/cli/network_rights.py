@@ -1,0 +1,20 @@
+"""Gives a long command the right to create networks before its work begins."""
+
+from __future__ import annotations
+
+from harness.backends.netns import NetnsBackend
+from harness.common.paths import clusters_folder
+from harness.network import namespaces
+from harness.network.netns_support import attempt
+
+
+def acquire_network_rights() -> None:
+    """Enters a user namespace if this process is not root and the machine allows it.
+
+    That restarts the command, so call this before any work that must not be repeated. Call it after the build, because
+    Gradle would take the user for root and look for its cache in root's home.
+    """
+    if not namespaces.capable() and not attempt().skip_reason:
+        NetnsBackend.at(clusters_folder() / "any").prepare()
+    namespaces.may_restart = False
+    namespaces.clusters_are_private = True
