@@ -15,7 +15,7 @@ from harness.common.errors import usage_error
 from harness.faults.disk import fill, wait_ended
 from harness.faults.healing import active, apart, heal_all
 from harness.faults.network import cut_by_host
-from harness.faults.new_disk import brokers_among, replace_disk
+from harness.faults.new_disk import replace_disk, replaceable, wait_voters_missed
 from harness.faults.partitions import moved_leaders, moved_replicas
 from harness.faults.power import lose_unflushed
 from harness.faults.rolling import rolling_restart
@@ -182,12 +182,19 @@ def power_cut(
 
 
 @_verb("replace-disk", MACHINES)
-def new_disk(targets: TargetsArgument, cluster: ClusterOption = None) -> None:
+def new_disk(
+    targets: TargetsArgument,
+    cluster: ClusterOption = None,
+    controllers: Annotated[
+        bool, typer.Option("--controllers", help="Also replace the disks of controllers among the targets.")
+    ] = False,
+) -> None:
     """Kill brokers and give each an empty, newly formatted disk. Restart them with `rackspan start`."""
     here = chosen(cluster)
-    nodes = brokers_among(here, targets)
+    nodes = replaceable(here, targets, controllers=controllers)
     here.kill([n.name for n in nodes])
     out.print(table(("NODE", "NEW DIRECTORY ID"), [(n.name, replace_disk(n)) for n in nodes]))
+    wait_voters_missed(here, nodes)
 
 
 @_verb("disk-full", MACHINES)

@@ -23,7 +23,7 @@ from harness.common.progress import Progress
 from harness.distribution.known_settings import cluster_defaults, known_settings
 from harness.distribution.locate import Distribution, anchored, find
 from harness.spec import cluster_state, kafka_settings
-from harness.spec.cluster_spec import NAME, ClusterSpec
+from harness.spec.cluster_spec import KRAFT_VERSION, NAME, ClusterSpec
 from harness.spec.topology import plan
 
 
@@ -59,8 +59,7 @@ def up(spec: ClusterSpec, seconds: float, progress: Progress, *, tied: bool) -> 
             with progress.step("leftovers of an interrupted run removed"):
                 _erase(folder, old)
         distribution = find(spec.distribution)
-        for override in spec.nodes.values():
-            find(override.distribution or spec.distribution)
+        spec = _with_supported_quorum(spec)
         _check_settings(spec, distribution, progress)
         folder.mkdir(parents=True)
         block = _claim(folder, spec)
@@ -116,7 +115,7 @@ def remove(name: str) -> bool:
 
 
 def _up_again(members: Members, spec: ClusterSpec, seconds: float, tied: bool) -> Members:
-    if _anchored(members.state.spec) != _anchored(spec):
+    if _anchored(members.state.spec) not in (_anchored(spec), _anchored(_with_supported_quorum(spec))):
         raise usage_error(
             f"cluster {spec.name!r} already has data from a different spec",
             observed="its data was kept when it was stopped",
@@ -149,6 +148,14 @@ def _begin(members: Members, seconds: float) -> None:
         members.enter_phase("failed")
         raise
     members.enter_phase("up")
+
+
+def _with_supported_quorum(spec: ClusterSpec) -> ClusterSpec:
+    """Asks for a static quorum if a node's distribution has no other. Raises RackspanError if one is missing."""
+    used = [find(name) for name in (spec.distribution, *(n.distribution for n in spec.nodes.values())) if name]
+    if all(distribution.has_dynamic_quorums for distribution in used):
+        return spec
+    return spec.model_copy(update={"features": {KRAFT_VERSION: 0} | spec.features})
 
 
 def _anchored(spec: ClusterSpec) -> ClusterSpec:

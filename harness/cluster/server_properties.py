@@ -9,6 +9,7 @@ FROM_FILES = {  # lets a value be ${file:PATH:KEY}
     "config.providers": "file",
     "config.providers.file.class": "org.apache.kafka.common.config.provider.FileConfigProvider",
 }
+AUTO_JOIN = "controller.quorum.auto.join.enable"
 SECRETS, STORE = "secrets.properties", "store.pem"  # beside the data folder of a broker with users
 
 
@@ -21,6 +22,8 @@ def server_properties(plan: Plan, node: Node, data_dir: str) -> dict[str, str]:
     settings |= SMALL_MACHINE
     settings |= internal_topics(len(plan.brokers))
     settings |= TIMEOUTS[spec.profile]
+    if node.role == "controller" and not spec.has_static_quorum:
+        settings[AUTO_JOIN] = "true"
     settings |= spec.settings
     settings |= spec.broker if node.role == "broker" else spec.controller
     if node.name in spec.nodes:
@@ -32,11 +35,14 @@ def _fixed(plan: Plan, node: Node, data_dir: str) -> dict[str, str]:
     fixed = {
         "process.roles": node.role,
         "node.id": str(node.id),
-        "controller.quorum.voters": plan.voters,
         "controller.listener.names": "CONTROLLER",
         "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
         "log.dirs": data_dir,
     }
+    if plan.spec.has_static_quorum:
+        fixed["controller.quorum.voters"] = plan.voters
+    else:
+        fixed["controller.quorum.bootstrap.servers"] = ",".join(n.endpoint for n in plan.controllers)
     if plan.spec.users:
         fixed |= {
             "authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer",

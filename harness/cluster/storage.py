@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from harness.cluster.node import KafkaNode
+from harness.spec.cluster_spec import KRAFT_VERSION
 
 
 def random_id() -> str:
@@ -34,9 +35,14 @@ def format_cluster(nodes: Sequence[KafkaNode], cluster_id: str, features: dict[s
     Raises RackspanError with the tool's error.
     """
     first = next(n for n in nodes if n.node.role == "controller")
-    levels = [part for name, level in features.items() for part in ("--feature", f"{name}={level}")]
+    # Static voters imply kraft.version 0, which Kafka before 3.9 does not know.
+    levels = [f"--feature={name}={level}" for name, level in features.items() if (name, level) != (KRAFT_VERSION, 0)]
+    directories = {node.id: random_id() for node in first.plan.nodes}
     tool = first.distribution.script("kafka-storage.sh")
     command = [tool, "format", "-t", cluster_id, "-c", first.properties_file, *levels]
+    if not first.plan.spec.has_static_quorum:
+        voters = ",".join(f"{n.id}@{n.endpoint}:{directories[n.id]}" for n in first.plan.controllers)
+        command += ["--initial-controllers", voters]
     first.host.run(command, env=first.tool_environment())
     with tempfile.TemporaryDirectory(prefix="rackspan-format-") as folder:
         seed = str(Path(folder) / "data")
@@ -46,5 +52,5 @@ def format_cluster(nodes: Sequence[KafkaNode], cluster_id: str, features: dict[s
                 continue
             if node.node.role == "controller":
                 node.host.send(seed, node.data_dir)
-            meta = meta_properties(cluster_id, node.node.id, random_id())
+            meta = meta_properties(cluster_id, node.node.id, directories[node.node.id])
             node.host.write(f"{node.data_dir}/meta.properties", meta)

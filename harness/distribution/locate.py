@@ -36,6 +36,11 @@ class Distribution:
         file = self.home / "rackspan.json"
         return list(json.loads(file.read_text(encoding="utf-8")).get("patches", [])) if file.is_file() else []
 
+    @property
+    def has_dynamic_quorums(self) -> bool:
+        """False for Kafka before 3.9."""
+        return not any((self.home / "libs").glob("kafka-raft-3.[0-8].*"))
+
     @cached_property
     def digest(self) -> str:
         """A digest of all files but logs, 12 hexadecimal digits: two builds that differ have different ones."""

@@ -1,4 +1,4 @@
-"""A replaced disk: a broker returns with an empty, newly formatted data directory that has a new directory id."""
+"""A replaced disk: a node returns with an empty, newly formatted data directory that has a new directory id."""
 
 from __future__ import annotations
 
@@ -9,8 +9,11 @@ from contextlib import contextmanager
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.members import Targets
 from harness.cluster.node import KafkaNode, names_of
+from harness.cluster.readiness import FOLLOWS_MS
+from harness.cluster.server_properties import AUTO_JOIN
 from harness.cluster.storage import meta_properties, random_id
 from harness.common.errors import RackspanError, usage_error
+from harness.common.wait import Pending, wait_for
 from harness.faults.base import Events, NoEvents, fault
 from harness.faults.process import heal, reported
 from harness.hosts.host import ProcessState
@@ -18,13 +21,19 @@ from harness.hosts.host import ProcessState
 
 @contextmanager
 def disk_replaced(
-    cluster: KafkaCluster, targets: Targets, *, events: Events | None = None, name: str = "disk_replaced"
+    cluster: KafkaCluster,
+    targets: Targets,
+    *,
+    events: Events | None = None,
+    name: str = "disk_replaced",
+    controllers: bool = False,
 ) -> Iterator[list[str]]:
     """Kills the brokers among the targets and replaces their disks; the block gets their names. Healed: they run again.
 
+    `controllers` includes the controllers among the targets, which rejoin the quorum as new voters.
     Each replacement is an event `NAME replaced` with the new directory id. Raises RackspanError.
     """
-    chosen, data = reported(cluster, [n.name for n in brokers_among(cluster, targets)])
+    chosen, data = reported(cluster, [n.name for n in replaceable(cluster, targets, controllers=controllers)])
     names = [n.name for n in chosen]
 
     def begin() -> None:
@@ -32,9 +41,27 @@ def disk_replaced(
         for node in chosen:
             replaced = {"node": node.name, "id": node.node.id, "directory": replace_disk(node)}
             (events or NoEvents()).event("fault", f"{name} replaced", "point", replaced)
+        wait_voters_missed(cluster, chosen)
 
     with fault(name, begin, lambda: heal(cluster, names), events, data | {"how": "disk replaced"}):
         yield names
+
+
+def replaceable(cluster: KafkaCluster, targets: Targets, *, controllers: bool) -> list[KafkaNode]:
+    """The nodes that get new disks. Raises RackspanError (exit code 2) if the quorum would not survive that."""
+    if not controllers:
+        return brokers_among(cluster, targets)
+    chosen = cluster.select(targets)
+    lost = [n for n in chosen if n.node.role == "controller"]
+    if 2 * len(lost) >= len(cluster.plan.controllers):
+        raise usage_error(
+            f"cannot replace the disk of {names_of(lost)}",
+            observed=f"a majority of the {len(cluster.plan.controllers)} controller(s) must keep their disks",
+            do="choose fewer controllers, or start a cluster with more",
+        )
+    for node in lost:
+        _require_dynamic_quorum(node)
+    return chosen
 
 
 def brokers_among(cluster: KafkaCluster, targets: Targets) -> list[KafkaNode]:
@@ -47,12 +74,12 @@ def brokers_among(cluster: KafkaCluster, targets: Targets) -> list[KafkaNode]:
 
 
 def replace_disk(node: KafkaNode) -> str:
-    """Replaces the data directory of a stopped broker with an empty, formatted one, and returns its directory id.
+    """Replaces the data directory of a stopped node with an empty, formatted one, and returns its directory id.
 
-    Raises RackspanError if the node runs or is a controller.
+    Raises RackspanError if the node runs or is a controller of a static quorum.
     """
     if node.node.role != "broker":
-        raise _not_a_broker(node.name)
+        _require_dynamic_quorum(node)
     what, state = f"cannot replace the disk of {node.name}", node.look()[1]
     if state is not ProcessState.GONE:
         raise RackspanError(what, observed=f"it is {state.value}", do="stop or kill it first")
@@ -69,9 +96,36 @@ def replace_disk(node: KafkaNode) -> str:
     return directory
 
 
+def wait_voters_missed(cluster: KafkaCluster, killed: list[KafkaNode]) -> None:
+    """Waits until the quorum, if it still has a majority, has gone on without the controllers among these nodes.
+
+    Kafka stops a new controller that is told that it leads, and the old voter's last fetch would make it look ready.
+    """
+    lost = {n.node.id for n in killed if n.node.role == "controller"}
+    running = [n for n in cluster.select("controllers") if n.look()[1] is ProcessState.RUNNING]
+    if not lost or 2 * len(running) <= len(cluster.plan.controllers) or not cluster.alive_brokers():
+        return
+
+    def missed() -> bool | Pending:
+        view = cluster.view()
+        following = {v.id for v in view.voters if 0 <= v.silent_ms < FOLLOWS_MS}
+        return (view.leader >= 0 and not lost & following) or Pending(f"active voters: {sorted(following)}")
+
+    wait_for("the quorum to go on without the lost controllers", missed, 60)
+
+
+def _require_dynamic_quorum(controller: KafkaNode) -> None:
+    if f"{AUTO_JOIN}=true" not in controller.host.read(controller.properties_file).splitlines():
+        raise usage_error(
+            f"cannot replace the disk of {controller.name}",
+            observed=f"its quorum is static or {AUTO_JOIN} is off, so it cannot rejoin safely by itself",
+            do="start a new cluster without kraft.version 0 and without that setting",
+        )
+
+
 def _not_a_broker(names: str) -> RackspanError:
     return usage_error(
         f"cannot replace the disk of {names}",
-        observed="a controller that forgets its votes and its log can corrupt the metadata quorum",
-        do="choose a broker, or a rack that has one",
+        observed="only the disks of brokers are replaced by default",
+        do="add --controllers (controllers=True in Python), or choose a broker",
     )

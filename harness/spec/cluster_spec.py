@@ -26,6 +26,8 @@ NAME = r"[a-z]([a-z0-9-]{0,38}[a-z0-9])?"
 RACK = r"(?=.*[A-Za-z0-9])[A-Za-z0-9_/][A-Za-z0-9_./-]{0,49}"
 HEAP = r"[1-9][0-9]{0,6}[mg]"
 DOCKER_RACKS = 10  # of one cluster; 50 clusters then fit in the range of addresses
+KRAFT_VERSION = "kraft.version"
+_FIRST_DYNAMIC_METADATA_VERSION = 21  # 3.9-IV0
 
 # Keys that follow from the plan of the cluster; a spec that sets them would contradict it.
 OWN_KEYS = frozenset(
@@ -174,7 +176,10 @@ class ClusterSpec(Strict):
         description="brokers also listen on port 9094 over SASL_SSL, for these users and with access control; "
         "who comes without encryption may do everything",
     )
-    features: dict[str, int] = Field(default_factory=dict, description="feature levels given when storage is formatted")
+    features: dict[str, int] = Field(
+        default_factory=dict,
+        description="feature levels given when storage is formatted; kraft.version 0 gives a static controller quorum",
+    )
     heap: Heap = Heap()
     nodes: dict[str, NodeOverride] = Field(default_factory=dict, description="overrides by node name")
 
@@ -269,6 +274,12 @@ class ClusterSpec(Strict):
         """The settings of the spec that become dynamic defaults. At level 0 a cluster accepts only Kafka's own."""
         names = ONLY_AS_DEFAULT - RACKSPAN_ONLY if self.features.get(FEATURE) == 0 else ONLY_AS_DEFAULT
         return {name: value for name, value in (self.settings | self.broker).items() if name in names}
+
+    @property
+    def has_static_quorum(self) -> bool:
+        """True if the feature levels rule out a dynamic controller quorum."""
+        first = _FIRST_DYNAMIC_METADATA_VERSION
+        return self.features.get(KRAFT_VERSION) == 0 or self.features.get("metadata.version", first) < first
 
     def to_yaml(self) -> str:
         """The spec as YAML, every default written out."""

@@ -38,6 +38,16 @@ def test_controllers_have_no_rack_and_no_client_listener() -> None:
     assert not {"broker.rack", "advertised.listeners"} & found.keys()
 
 
+def test_the_quorum_is_dynamic_unless_the_features_rule_it_out() -> None:
+    for node in ("b2", "ctrl-2"):
+        dynamic = settings(node)
+        assert dynamic["controller.quorum.bootstrap.servers"].split(",") == [f"127.77.{n}.101:9093" for n in (1, 2, 3)]
+        assert "controller.quorum.voters" not in dynamic
+        assert ("controller.quorum.auto.join.enable" in dynamic) == (node == "ctrl-2")
+        for features in ({"kraft.version": 0}, {"metadata.version": 20}):
+            assert settings(node, features=features).keys() - dynamic.keys() == {"controller.quorum.voters"}
+
+
 def test_users_connect_to_a_second_listener() -> None:
     found = settings("b2", users=["writer"])
     assert found["listeners"] == "PLAINTEXT://127.77.2.2:9092,SECURE://127.77.2.2:9094"

@@ -178,6 +178,18 @@ def test_a_broker_with_a_replaced_disk_starts_empty_and_catches_up(cluster: Kafk
     assert f"directory.id={second}" in (data / "meta.properties").read_text() and (data / f"{TOPIC}-0").is_dir()
 
 
+def test_a_controller_with_a_replaced_disk_becomes_a_new_voter(cluster: KafkaCluster) -> None:
+    refused = rackspan("fault", "replace-disk", "ctrl-1", "ctrl-2", "--controllers", home=home_of(cluster))
+    assert refused.returncode == Exit.USAGE and "majority" in refused.stderr
+    record = Record()
+    with disk_replaced(cluster, "controller", events=record, controllers=True):
+        (directory,) = [e[3]["directory"] for e in record.events if e[1] == "disk_replaced replaced"]
+    describe = ("--bootstrap-server", cluster.bootstrap, "describe", "--status")
+    described = cluster.node("a1").tool("kafka-metadata-quorum.sh", *describe).out
+    (voters,) = [line for line in described.splitlines() if line.startswith("CurrentVoters")]
+    assert directory in voters and voters.count("directoryId") == 3
+
+
 def test_a_rolling_restart_restarts_one_node_at_a_time(cluster: KafkaCluster) -> None:
     before = {n.name: n.look()[0] for n in cluster.select("all")}
     record = Record()
