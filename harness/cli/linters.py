@@ -6,6 +6,7 @@ python -m harness.cli.linters {checkstyle,shellcheck} [FILE...]
 from __future__ import annotations
 
 import argparse
+import os
 import subprocess
 import sys
 from collections.abc import Sequence
@@ -13,7 +14,7 @@ from pathlib import Path
 
 from harness.cli.output import ConsoleProgress
 from harness.cli.system_packages import BUILD, GIT, SHELLCHECK, Need, install
-from harness.common.errors import Exit, RackspanError, usage_error
+from harness.common.errors import Exit, RackspanError, environment_error, usage_error
 from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.test_runner.linters import EXEMPT, LINTERS, files_to_check
@@ -31,6 +32,12 @@ def check(name: str, named: Sequence[Path], progress: Progress) -> Exit:
             do="pass Java files for checkstyle and shell scripts for shellcheck",
         )
     install(_NEEDS[name], progress)
+    if not all(need.present() for need in _NEEDS[name]):
+        if os.environ.get("CI"):
+            raise environment_error(
+                f"{name} is not installed", observed="CI is set, so it is required", do="install it"
+            )
+        return Exit.OK
     files = [file.resolve() for file in named] or files_to_check(linter, project_root())
     failed = bool(files) and subprocess.run([*linter.command(progress), *map(str, files)]).returncode != 0
     print(f"{name}: {len(files)} file(s) checked, {'problems found' if failed else 'no problems'}")

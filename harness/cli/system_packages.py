@@ -50,7 +50,7 @@ def _on_path(*programs: str) -> Callable[[], bool]:
 JAVA = Need(("openjdk-17-jdk-headless",), use_jdk)
 GIT = Need(("git",), _on_path("git"))
 BUILD = (JAVA, Need(("gradle",), _on_path("gradle")), GIT)
-SHELLCHECK = Need(("shellcheck",), _on_path("shellcheck"))
+SHELLCHECK = Need(("shellcheck",), _on_path("shellcheck"), "the check of shell scripts")
 DEBIAN = Need(("dpkg",), _on_path("dpkg-deb"))
 NETWORKS = Need(("iptables",), _on_path("iptables"), "clusters on the netns backend", named=True)
 CLIENTS = (

@@ -1,6 +1,6 @@
-"""Decides whether a failed test may run again. Only time-outs and set-up failures qualify; anything else is final.
+"""Decides whether a failed test may run again. Only set-up failures qualify; anything else is final.
 
-A race that loses a record may show up in one run out of many, so a retry would hide it.
+A race that loses a record or leaves a partition offline may show up in one run out of many, so a retry would hide it.
 """
 
 from __future__ import annotations
@@ -8,7 +8,7 @@ from __future__ import annotations
 import subprocess
 from collections.abc import Iterator
 
-from harness.common.errors import Exit, RackspanError
+from harness.common.errors import RackspanError
 
 TIMEOUTS: tuple[type[BaseException], ...] = (TimeoutError, subprocess.TimeoutExpired)
 
@@ -16,25 +16,18 @@ TIMEOUTS: tuple[type[BaseException], ...] = (TimeoutError, subprocess.TimeoutExp
 def is_retryable(
     error: BaseException, *, in_set_up: bool = False, timeouts: tuple[type[BaseException], ...] = TIMEOUTS
 ) -> bool:
-    """True if the error is a time-out or a set-up failure, and no other failure is chained to it.
+    """True if the error is a set-up failure, and no other failure is chained to it.
 
-    A set-up failure is a problem with the machine, or a harness or operating system error while `in_set_up`. The
-    explicit cause of such an error, like the refused connection behind a time-out, may be anything but an assertion.
-    An error that was already propagating when this one was raised must be retryable itself.
+    A set-up failure is a timeout, or an error of the harness or the operating system, while `in_set_up`. The explicit
+    cause of such an error, like the refused connection behind a timeout, may be anything but an assertion. An error
+    that was already propagating when this one was raised must be retryable itself.
     """
-    if any(_is_assertion(e) for e in _linked(error, set(), with_causes=True)):
+    if not in_set_up or any(_is_assertion(e) for e in _linked(error, set(), with_causes=True)):
         return False
     linked = list(_linked(error, set(), with_causes=False))
     causes = {id(e.__cause__) for e in linked}
-
-    def qualifies(e: BaseException) -> bool:
-        if isinstance(e, BaseExceptionGroup):
-            return True  # its members are judged one by one
-        if isinstance(e, RackspanError) and e.code in (Exit.TIMEOUT, Exit.ENVIRONMENT):
-            return True
-        return isinstance(e, timeouts) or (in_set_up and isinstance(e, RackspanError | OSError))
-
-    return all(qualifies(e) for e in linked if e is error or id(e) not in causes)
+    kinds = (*timeouts, RackspanError, OSError, BaseExceptionGroup)  # the members of a group are judged one by one
+    return all(isinstance(e, kinds) for e in linked if e is error or id(e) not in causes)
 
 
 def _is_assertion(error: BaseException) -> bool:

@@ -1,5 +1,5 @@
 """ducktape, with the tests of one cluster spec as neighbours, so that they share a cluster; its own order is by name.
-A test is retried only after a time-out or a set-up failure, and never after an interrupt.
+A test is retried only after a set-up failure, and never after an interrupt.
 
 python -m harness.ducktape_support.ducktape_main ARGUMENTS OF DUCKTAPE
 """
@@ -9,7 +9,6 @@ from __future__ import annotations
 import ast
 import inspect
 import textwrap
-import traceback
 from typing import Any
 
 from ducktape import errors
@@ -18,11 +17,9 @@ from ducktape.tests import runner, runner_client
 from ducktape.tests.scheduler import TestScheduler
 
 from harness.common.retry_policy import TIMEOUTS, is_retryable
-from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.reuse import is_last
-
-# An error is a set-up failure if it was raised below one of these functions.
-_SET_UP = (runner_client.RunnerClient.setup_test.__code__, KafkaRacks.start.__code__)
+from harness.ducktape_support.set_up import raised_in_set_up
+from harness.ducktape_support.strict_loader import StrictLoader
 
 
 class BySpec(TestScheduler):  # type: ignore[misc]  # ducktape has no types
@@ -42,7 +39,7 @@ class Interruptible(runner_client.RunnerClient):  # type: ignore[misc]  # duckta
 
 
 class SelectiveRetries(Interruptible):
-    """A test's process that stops retrying at the first error that is not a time-out or a set-up failure."""
+    """A test's process that stops retrying at the first error that is not a set-up failure."""
 
     _attempt = 1
 
@@ -52,8 +49,7 @@ class SelectiveRetries(Interruptible):
 
     def _exc_msg(self, e: BaseException) -> Any:
         # ducktape calls this for every error that it catches, in the test and in its tear-down.
-        in_set_up = any(frame.f_code in _SET_UP for frame, _ in traceback.walk_tb(e.__traceback__))
-        if not is_retryable(e, in_set_up=in_set_up, timeouts=(*TIMEOUTS, errors.TimeoutError)):
+        if not is_retryable(e, in_set_up=raised_in_set_up(e), timeouts=(*TIMEOUTS, errors.TimeoutError)):
             self.deflake_num = min(self.deflake_num, self._attempt)
         return super()._exc_msg(e)
 
@@ -82,4 +78,5 @@ def requested_spec(*code: Any) -> str:
 if __name__ == "__main__":
     runner.TestScheduler = BySpec
     runner_client.RunnerClient = SelectiveRetries
+    ducktape.TestLoader = StrictLoader
     ducktape.main()

@@ -32,7 +32,7 @@ from harness.distribution.locate import anchored
 from harness.ducktape_support.session_load_client import session_load_client
 from harness.ducktape_support.shared_clusters import SharedCluster, session_clusters
 from harness.ducktape_support.stale_clusters import remove_abandoned
-from harness.ducktape_support.suites import chosen_tests, ducktape_symbols
+from harness.ducktape_support.suites import chosen_tests, ducktape_symbols, files_with_tests
 from harness.hosts.host import Capability
 from harness.network import namespaces
 from harness.network.netns_support import attempt
@@ -99,7 +99,7 @@ def run_suite(
     """Runs suites (YAML files), folders, files or `file::Class.method`, one test after the other.
 
     Clusters that an earlier, killed session left are ended before and those of this one after. With more than one
-    attempt a test is retried after a time-out or a set-up failure, and is distinguished from those that passed at once.
+    attempt a test is retried after a set-up failure, and is distinguished from those that passed at once.
     Raises RackspanError (exit code 2) if there is nothing to run.
     """
     progress = progress or Progress()
@@ -134,8 +134,8 @@ def run_suite(
         _remove_pages(folder)
     report = next(iter(sorted(folder.glob("*/report.json"))), None)
     if report is None:
-        tail = [line for line in log.read_text(errors="replace").splitlines() if line.strip()][-1:]
-        raise usage_error("no system test was run", observed=f"ducktape exited with {code}: {tail}", do=f"read {log}")
+        reason = log.read_text(errors="replace").strip().rpartition("\n")[2] or f"ducktape exited with {code}"
+        raise usage_error("no system test was run", observed=reason, do=f"correct the tests or their names; see {log}")
     charge(report, failed_clusters)
     _name_own_files(report, chosen_tests(symbols))
     outcomes = read_report(report)
@@ -145,7 +145,7 @@ def run_suite(
 
 def _name_own_files(report: Path, chosen: Sequence[Path]) -> None:
     """Adds to report.json the file of each test from outside the project, which its module name does not tell."""
-    own = [file for file in chosen if not file.is_relative_to(project_root())]
+    own = [file for path in chosen if not path.is_relative_to(project_root()) for file in files_with_tests(path)]
     if not own:
         return
     data = json.loads(report.read_text(encoding="utf-8"))
@@ -299,7 +299,7 @@ def main() -> int:
     parser.add_argument("paths", nargs="+", help="suites, folders, files or file::Class.method")
     parser.add_argument("--results", type=Path, default=output_root() / "results" / "system")
     parser.add_argument("--global", dest="globals", action="append", default=[], metavar="KEY=VALUE")
-    parser.add_argument("--attempts", type=int, default=1, help="attempts after time-outs and set-up failures")
+    parser.add_argument("--attempts", type=int, default=1, help="attempts after set-up failures")
     options = parser.parse_args()
     try:
         globals_ = dict(g.split("=", 1) for g in options.globals)

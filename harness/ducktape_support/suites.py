@@ -36,7 +36,7 @@ def path_in_project(path: str | Path) -> str:
     resolved = file.resolve()
     if resolved.is_relative_to(project_root()):
         return str(resolved.relative_to(project_root())) + mark + method
-    if not _test_files(resolved):
+    if not files_with_tests(resolved):
         raise usage_error(
             f"no system tests in {text}",
             observed="it is not a Python file, a suite, or a folder with test_*.py or *_test.py files",
@@ -46,16 +46,12 @@ def path_in_project(path: str | Path) -> str:
 
 
 def ducktape_symbols(path: str | Path) -> list[str]:
-    """What to pass to ducktape for a path. It skips folders without __init__.py, so their files are listed."""
-    symbol = path_in_project(path)
-    return [str(file) for file in _test_files(Path(symbol))] if _is_own_folder(Path(symbol)) else [symbol]
+    """What to pass to ducktape for a path."""
+    return [path_in_project(path)]
 
 
-def _is_own_folder(path: Path) -> bool:
-    return path.is_absolute() and path.is_dir()
-
-
-def _test_files(path: Path) -> list[Path]:
+def files_with_tests(path: Path) -> list[Path]:
+    """The test files below a folder, or the path itself if it is a Python file or a suite."""
     if path.is_file():
         return [path] if path.suffix in (".py", ".yml", ".yaml") else []
     found: list[Path] = []

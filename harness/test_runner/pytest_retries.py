@@ -8,6 +8,7 @@ from functools import partial
 import pytest
 
 from harness.common.retry_policy import is_retryable
+from harness.ducktape_support.set_up import raised_in_set_up
 
 # For each failure of the current attempt, in any phase: whether it is retryable.
 _FAILURES = pytest.StashKey[list[bool]]()
@@ -30,7 +31,9 @@ def pytest_runtest_makereport(
     if in_set_up:
         item.stash[_FAILURES] = []
     if report.failed:
-        item.stash[_FAILURES].append(call.excinfo is not None and is_retryable(call.excinfo.value, in_set_up=in_set_up))
+        error = call.excinfo.value if call.excinfo else None
+        retryable = error is not None and is_retryable(error, in_set_up=in_set_up or raised_in_set_up(error))
+        item.stash[_FAILURES].append(retryable)
     return report
 
 

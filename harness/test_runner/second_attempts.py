@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-# A test is retried once after a time-out or a set-up failure, because the machine may be shared. Each such test is
+# A test is retried once after a set-up failure, because the machine may be shared. Each such test is
 # named. Reaching the limit of pytest-timeout is final: that limit covers both attempts together.
 OPTIONS = ("-p", "harness.test_runner.pytest_retries", "--reruns", "1", "--rerun-show-tracebacks", "-rR")
 _SUMMARY = "rerun test summary info"

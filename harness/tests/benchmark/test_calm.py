@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
-import time
+import pytest
 
-from harness.benchmark.calm import wait_until_calm
-
-
-def test_the_wait_ends_with_the_first_calm_sample() -> None:
-    begun = time.monotonic()
-    assert 0 <= wait_until_calm(1.1, 1000, seconds=0.1) < 1.1
-    assert time.monotonic() - begun < 90
+from harness.benchmark import calm
+from harness.common.wait import pause
 
 
-def test_the_wait_ends_where_the_machine_stays_busy() -> None:
-    begun = time.monotonic()
-    assert 0 <= wait_until_calm(0.0, 3, seconds=0.1) <= 1
-    assert time.monotonic() - begun >= 0.3
+@pytest.mark.parametrize(("below", "samples"), [(1.1, 1), (0.0, 3)])
+def test_the_wait_ends_with_the_first_calm_sample_or_the_last(
+    below: float, samples: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    pauses = []
+
+    def counted(seconds: float) -> None:
+        pauses.append(seconds)
+        pause(seconds)
+
+    monkeypatch.setattr(calm, "pause", counted)
+    assert 0 <= calm.wait_until_calm(below, 3, seconds=0.1) <= 1
+    assert pauses == [0.1] * samples

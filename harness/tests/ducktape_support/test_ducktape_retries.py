@@ -1,4 +1,4 @@
-"""ducktape retries a test after a time-out or a set-up failure; every other failure is final."""
+"""ducktape retries a test after a set-up failure; every other failure is final."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from ducktape.tests.test import Test
 from ducktape.utils.util import wait_until
 
 from harness.ducktape_support.kafka_service import KafkaRacks
-from harness.tests.support.failing_once import FINAL, RETRIED, fail_command, lose_record, on_first_attempt, time_out
+from harness.tests.support.failing_once import FINAL, RETRIED, fail_command, lose_record, on_first_attempt
 
 
 def once(name, failure):
@@ -28,9 +28,9 @@ class ClusterThatFailsToStart:
 
 
 class Body(Test):
-    @matrix(kind=["assertion", "harness_error", "assertion_then_time_out"])
+    @matrix(kind=["assertion", "wait", "harness_error", "assertion_then_time_out"])
     def test_final(self, kind):
-        once(kind, FINAL[kind])
+        once(kind, (RETRIED | FINAL)[kind])
 
     def test_wait_until(self):
         once("wait_until", lambda: wait_until(lambda: False, 0))
@@ -39,7 +39,7 @@ class Body(Test):
         once("start", lambda: KafkaRacks.start(ClusterThatFailsToStart()))
 
     def test_assertion_on_second_attempt(self):
-        once("first", time_out)
+        once("first", lambda: KafkaRacks.start(ClusterThatFailsToStart()))
         once("second", lose_record)
 
 
@@ -56,11 +56,11 @@ class TearDown(Test):
         once("tear-down", lose_record)
 
     def test_assertion_in_tear_down(self):
-        once("body", time_out)
+        once("body", lambda: KafkaRacks.start(ClusterThatFailsToStart()))
 """
 
 
-def test_only_time_outs_and_set_up_failures_are_retried(suite_folder: Path, tmp_path: Path) -> None:
+def test_only_set_up_failures_are_retried(suite_folder: Path, tmp_path: Path) -> None:
     (suite_folder / "retries_test.py").write_text(TESTS)
     session = run_suite([suite_folder], tmp_path, attempts=3)
     outcomes = {outcome.test.partition(".test_")[2]: outcome for outcome in session.outcomes}
@@ -70,7 +70,8 @@ def test_only_time_outs_and_set_up_failures_are_retried(suite_folder: Path, tmp_
         "final.kind=assertion_then_time_out": "FAIL",
         "assertion_on_second_attempt": "FAIL",
         "assertion_in_tear_down": "FAIL",
-        "wait_until": "FLAKY",
+        "final.kind=wait": "FAIL",
+        "wait_until": "FAIL",
         "cluster_start": "FLAKY",
         "set_up": "FLAKY",
     }

@@ -192,6 +192,9 @@ from ducktape.tests.test import Test
 
 class Lucky(Test):
     def test_passes_the_second_time(self):
+        pass
+
+    def setup(self):
         mark = Path(__file__).with_name("mark")
         found = mark.exists()
         mark.touch()

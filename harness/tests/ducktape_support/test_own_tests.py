@@ -56,3 +56,34 @@ def test_a_malformed_suite_is_rejected(text, observed, tmp_path):
     (tmp_path / "suite.yml").write_text(text)
     with pytest.raises(RackspanError, match=observed):
         chosen_tests([str(tmp_path / "suite.yml")])
+
+
+PASSING = "from ducktape.tests.test import Test\n\nclass Own(Test):\n    def test_it(self):\n        pass\n"
+
+
+@pytest.mark.parametrize(
+    ("file", "text", "named", "reported"),
+    [
+        ("bad_test.py", "import not_installed\n", ".", "bad_test.py.*not_installed"),
+        ("bad_test.py", "raise SystemExit(0)\n", ".", "bad_test.py.*SystemExit"),
+        ("deep/bad_test.py", "def broken(:\n", ".", "bad_test.py.*SyntaxError"),
+        ("v1.2/good_test.py", PASSING, ".", "good_test.py has the same module name"),
+        ("other_test.py", PASSING, "other_test.py::Own.test_typo", "test_typo selects no test"),
+        ("suite.yml", "mine: [good_test.py, gone_test.py]\n", "suite.yml", "gone_test.py selects no test"),
+    ],
+)
+def test_a_test_that_cannot_be_loaded_fails_the_session(file, text, named, reported, tmp_path, home):
+    folder = tmp_path / "own"
+    (folder / file).parent.mkdir(parents=True)
+    (folder / file).write_text(text)
+    (folder / "good_test.py").write_text(PASSING)
+    with pytest.raises(RackspanError, match=reported):
+        run_suite([folder / "good_test.py", folder / named], tmp_path / "results")
+
+
+def test_a_suite_may_exclude_a_test_that_is_gone(tmp_path, home):
+    for name in ("kept_test.py", "excluded_test.py"):
+        (tmp_path / name).write_text(PASSING)
+    (tmp_path / "suite.yml").write_text("mine: {included: [.], excluded: [excluded_test.py, gone_test.py]}\n")
+    result = run_suite([tmp_path / "suite.yml"], tmp_path / "results")
+    assert [outcome.symbol for outcome in result.outcomes] == [f"{tmp_path}/kept_test.py::Own.test_it"]

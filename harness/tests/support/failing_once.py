@@ -57,7 +57,9 @@ def _hide_lost_record() -> None:
         raise TimeoutError from None
 
 
+# Retried if they happen in the set-up. In the body of a test, every failure is final.
 RETRIED: dict[str, Callable[[], object]] = {
+    "harness_error": fail_command,
     "wait": time_out,
     "refused_connection_in_wait": lambda: wait_for("a port", _fail_to_connect, 0),
     "slow_program": lambda: _raise(subprocess.TimeoutExpired("java", 1)),
@@ -67,7 +69,6 @@ RETRIED: dict[str, Callable[[], object]] = {
 FINAL: dict[str, Callable[[], object]] = {
     "assertion": lose_record,
     "unknown_error": lambda: _raise(KeyError("offset")),
-    "harness_error": fail_command,
     "assertion_in_wait": lambda: wait_for("all records", lose_record, 0),
     "assertion_then_time_out": lambda: _then_time_out(lose_record),
     "unknown_error_then_time_out": lambda: _then_time_out(lambda: _raise(KeyError("offset"))),

@@ -93,3 +93,14 @@ def test_each_linter_is_a_stage_of_the_default_tests() -> None:
     default = {item.name: item for item in select(all_stages(Path("results"), False), (), False)}
     for name in LINTERS:
         assert list(default[name].stage().command[-2:]) == ["harness.cli.linters", name]
+
+
+@pytest.mark.parametrize(("ci", "code"), [("", Exit.OK), ("true", Exit.ENVIRONMENT)])
+def test_a_missing_shellcheck_is_skipped_except_in_ci(
+    ci: str, code: Exit, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    (tmp_path / "git").symlink_to(str(shutil.which("git")))
+    monkeypatch.setenv("PATH", str(tmp_path))  # without apt-get, root cannot install it either
+    monkeypatch.setenv("CI", ci)
+    assert main(["shellcheck"]) == code
+    assert "missing: shellcheck" in capfd.readouterr().err

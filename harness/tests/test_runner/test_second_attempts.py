@@ -1,4 +1,4 @@
-"""pytest retries a test after a time-out or a set-up failure and names it; every other failure is final."""
+"""pytest retries a test after a set-up failure and names it; every other failure is final."""
 
 from __future__ import annotations
 
@@ -24,6 +24,7 @@ from pathlib import Path
 
 import pytest
 
+from harness.network import link_measurement
 from harness.tests.support.failing_once import FINAL, RETRIED, fail_command, lose_record, on_first_attempt, time_out
 
 
@@ -37,7 +38,7 @@ def made():
 
 
 def test_passes_then():
-    once("called", time_out)
+    once("called", lambda: link_measurement.check(time_out, 1, 1))
 
 
 def test_is_made_then(made):
@@ -46,7 +47,7 @@ def test_is_made_then(made):
 
 def test_fails_again():
     print("PASSED test_made.py::test_fails_again")
-    time_out()
+    link_measurement.check(time_out, 1, 1)
 
 
 def test_passes():
@@ -69,12 +70,12 @@ def test_body(kind):
     once(kind, (RETRIED | FINAL)[kind])
 
 
-@pytest.fixture
-def asserts_in_set_up():
-    once("set-up", lose_record)
+@pytest.fixture(params=[*RETRIED, *FINAL])
+def failing(request):
+    once(f"set-up {request.param}", (RETRIED | FINAL)[request.param])
 
 
-def test_assertion_in_set_up(asserts_in_set_up):
+def test_set_up(failing):
     pass
 
 
@@ -94,7 +95,7 @@ def test_assertion_then_time_out_in_tear_down(request):
 
 def test_time_out_then_assertion_in_tear_down(request):
     request.addfinalizer(lambda: once("last assertion", lose_record))
-    once("slow body", time_out)
+    once("slow set-up", lambda: link_measurement.check(time_out, 1, 1))
 """
 
 
@@ -125,13 +126,13 @@ def test_a_test_that_passes_at_the_second_attempt_is_counted_and_named(
     assert named == ["FLAKY test_made.py::test_passes_then", "FLAKY test_made.py::test_is_made_then"]
 
 
-def test_only_time_outs_and_set_up_failures_are_retried(tmp_path: Path) -> None:
+def test_only_set_up_failures_are_retried(tmp_path: Path) -> None:
     log = run_pytest(tmp_path, KINDS)
-    assert flaky(log) == [f"test_made.py::test_body[{kind}]" for kind in RETRIED]
+    assert flaky(log) == [f"test_made.py::test_set_up[{kind}]" for kind in RETRIED]
     report = JUnitXml.fromfile(str(tmp_path / "results" / "junit.xml"))
     assert {case.name for suite in report for case in suite if case.result} == {
-        *(f"test_body[{kind}]" for kind in FINAL),
-        "test_assertion_in_set_up",
+        *(f"test_body[{kind}]" for kind in RETRIED | FINAL),
+        *(f"test_set_up[{kind}]" for kind in FINAL),
         "test_pytest_fail",
         "test_marked_flaky",
         "test_assertion_then_time_out_in_tear_down",

@@ -1,0 +1,59 @@
+"""A ducktape loader that fails where ducktape's own logs a warning and runs the remaining tests."""
+
+from __future__ import annotations
+
+import importlib
+from pathlib import Path
+from typing import Any
+
+from ducktape.tests.loader import LoaderException, TestLoader
+
+from harness.common.wait import describe
+from harness.ducktape_support.suites import files_with_tests
+
+
+class StrictLoader(TestLoader):  # type: ignore[misc]  # ducktape has no types
+    """Every test file must be importable, and every path or name that the user gave must select a test."""
+
+    def _load_test_contexts(self, test_discovery_symbols: Any, base_dir: str | None = None) -> Any:
+        if not isinstance(test_discovery_symbols, list):
+            return super()._load_test_contexts(test_discovery_symbols, base_dir)
+        tests = set()
+        for symbol in test_discovery_symbols:
+            selected = super()._load_test_contexts([symbol], base_dir)
+            if not selected:
+                raise LoaderException(f"{symbol} selects no test")
+            tests |= selected
+        return tests
+
+    def _load_test_suite(self, **suite: Any) -> Any:
+        # An exclusion that selects nothing hides no test, so it is allowed.
+        excluded = super()._load_test_contexts(suite.pop("excluded", None), suite.get("base_dir"))
+        return self._filter_excluded_test_contexts(super()._load_test_suite(**suite), excluded)
+
+    def _find_test_files(self, path_or_glob: str) -> Any:
+        if Path(path_or_glob).is_dir():  # ducktape would skip each folder without __init__.py
+            return [str(file) for file in files_with_tests(Path(path_or_glob))]
+        return super()._find_test_files(path_or_glob)
+
+    def _import_module(self, file_path: str) -> Any:
+        try:
+            imported = super()._import_module(file_path)
+        except SystemExit as e:
+            raise LoaderException(f"cannot import {file_path}: {e!r}") from e
+        if imported is None:
+            raise LoaderException(f"cannot import {file_path}: {_import_error(Path(file_path))}")
+        source = imported.module.__file__
+        if source is None or not Path(source).samefile(file_path):
+            raise LoaderException(f"cannot import {file_path}: {source} has the same module name")
+        return imported
+
+
+def _import_error(file: Path) -> str:
+    """Repeats the import to learn its error, which ducktape does not pass on."""
+    root = next(folder for folder in file.parents if not (folder / "__init__.py").exists())
+    try:
+        importlib.import_module(".".join(file.relative_to(root).with_suffix("").parts))
+    except Exception as e:  # the user's module can raise anything
+        return describe(e)
+    return "the first attempt to import it failed"
