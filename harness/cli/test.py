@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import os
+import random
 import textwrap
 import time
+from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Annotated
@@ -18,32 +21,43 @@ from harness.cli.system_packages import (
     CLIENTS,
     DEBIAN_CHECKS,
     DEBIAN_TESTS,
+    GIT,
     NETWORKS,
     PROMETHEUS,
+    SHELLCHECK,
     install,
 )
-from harness.common.errors import Exit, usage_error
+from harness.common import seeds
+from harness.common.errors import Exit, environment_error, usage_error
 from harness.common.installation import is_installed
-from harness.common.paths import output_root
+from harness.common.paths import output_root, project_root
 from harness.distribution.build import archive_spark_classes, build, fetch_object_store, gradle
 from harness.ducktape_support.session import failures, read_report
 from harness.ducktape_support.suites import CLIENT_TESTS, chosen_tests, include, path_in_project
-from harness.test_runner import stage_list, test_stages, test_times
+from harness.test_runner import stage_list, stage_selection, test_stages, test_times
+from harness.test_runner.changed_files import changed_files
 from harness.test_runner.second_attempts import flaky
-from harness.test_runner.stage_list import ACKS_TESTS, CLEAN_ROOT, COMPILED, SYSTEM_TESTS, system_tests
+from harness.test_runner.shards import SHARDS, Shard
+from harness.test_runner.stage_list import (
+    ACKS_TESTS,
+    CLEAN_ROOT,
+    COMPILED,
+    SAFETY,
+    SYSTEM_TESTS,
+    ListedStage,
+    system_tests,
+)
 from harness.third_party_clients.prepare import prepare
 
 
 def test(
     suites: Annotated[
         list[str] | None,
-        typer.Argument(
-            metavar="SUITE", help="Suites or paths of system tests.", show_default="all tests of the project"
-        ),
+        typer.Argument(metavar="SUITE", help="Suites or paths of system tests.", show_default="the default stages"),
     ] = None,
     stage: Annotated[
         list[str] | None,
-        typer.Option(metavar="NAME", help="Run only this stage; can be repeated.", show_default="all stages"),
+        typer.Option(metavar="NAME", help="Run only this stage; can be repeated.", show_default="the default stages"),
     ] = None,
     full: Annotated[
         bool, typer.Option("--full", help="Also run the long stages and the long tests of the other stages.")
@@ -57,10 +71,40 @@ def test(
         int,
         typer.Option(min=0, metavar="COUNT", help="Number of additional stages to run while the CPUs are idle."),
     ] = 2,
+    safety: Annotated[
+        bool, typer.Option("--safety", help="Run the recovery, replication, failover and upgrade tests instead.")
+    ] = False,
+    shard: Annotated[
+        str | None,
+        typer.Option(
+            metavar="NUMBER|today", help=f"Run one of the {SHARDS} shards of longer tests instead.", show_default="none"
+        ),
+    ] = None,
+    changed: Annotated[
+        bool, typer.Option("--changed", help="Run the default and safety stages that depend on changed files.")
+    ] = False,
+    since: Annotated[
+        str | None,
+        typer.Option(
+            metavar="COMMIT", help="Like --changed, compared with this commit.", show_default="the upstream branch"
+        ),
+    ] = None,
+    seed: Annotated[
+        int | None,
+        typer.Option(min=0, metavar="NUMBER", help="Seed of random tests.", show_default="0; new with --full"),
+    ] = None,
 ) -> None:
-    """Run all tests, selected stages, or selected system tests. Failures are listed first."""
+    """Run the default tests, selected stages, or selected system tests. Failures are listed first."""
     folder = results_folder()
-    if suites and (stage or full or show):
+    changed = changed or since is not None
+    in_parts = safety or shard is not None
+    if in_parts and (full or changed):
+        raise usage_error(
+            "--safety and --shard cannot be combined with --full or --changed",
+            observed="these options select different sets of stages",
+            do="run them as separate commands",
+        )
+    if suites and (stage or full or show or in_parts or changed):
         raise usage_error(
             "system tests and stages cannot be combined",
             observed=f"system tests: {' '.join(suites)}",
@@ -73,14 +117,23 @@ def test(
             do="name a suite such as `smoke` or a test file of your own, or run `./rackspan test` in a checkout",
         )
     named = chosen_tests(suites or [])
-    listed = [] if suites else stage_list.all_stages(folder, full)
-    if show:
-        _list(listed)
-        return
-    chosen = [] if suites else stage_list.select(listed, stage or [], full)
     progress = ConsoleProgress()
+    _set_seed(seed, full, progress)
+    listed = (
+        [] if suites else _parts(folder, safety, shard, progress) if in_parts else stage_list.all_stages(folder, full)
+    )
+    chosen = stage_list.select(listed, stage or [], full)
+    if changed:
+        chosen = _for_changes(folder, listed, chosen, since, progress, with_system_tests=not (stage or full))
+    if show:
+        _list(chosen if changed or stage else listed)
+        return
+    if changed and not chosen:
+        out.print("no selected stage depends on a changed file")
+        return
     begin = time.monotonic()
-    _prepare([item.name for item in chosen], named, full=full, checks=not suites and not stage, progress=progress)
+    whole = not (suites or stage or in_parts)
+    _prepare([item.name for item in chosen], named, full=full or shard is not None, checks=whole, progress=progress)
     ready = time.monotonic()
     wanted = (
         [system_tests(SYSTEM_TESTS, [*map(path_in_project, suites)], folder)]
@@ -90,21 +143,65 @@ def test(
     results = test_stages.run(wanted, folder / "logs", progress, jobs, extra)
     times = test_times.write(folder, results, ready - begin, time.monotonic() - ready)
     report_failures(folder)
-    if not suites and not stage and not full:
+    if whole and not full and not changed:
         err.print(stage_list.skipped_without_full(listed), markup=False)
     err.print(f"durations of the stages and the slowest tests: {times}", markup=False)
     counts = test_stages.total(results)
     out.print(str(counts))
     if counts.failed:
         raise typer.Exit(Exit.FAILED)
+    if not counts.passed:
+        raise environment_error(
+            "no test was run", observed="all selected tests were skipped", do=f"see the reasons in {folder / 'logs'}"
+        )
+
+
+def _set_seed(seed: int | None, full: bool, progress: ConsoleProgress) -> None:
+    if seed is None and full and seeds.VARIABLE not in os.environ:
+        seed = random.randint(1, seeds.LARGEST)
+    if seed is not None:
+        if seed > seeds.LARGEST:
+            raise usage_error("--seed is too large", observed=str(seed), do=f"pass a number up to {seeds.LARGEST}")
+        os.environ[seeds.VARIABLE] = str(seed)
+        progress.note(f"random tests use seed {seed}; repeat them with --seed {seed}")
+
+
+def _parts(folder: Path, safety: bool, shard: str | None, progress: ConsoleProgress) -> list[ListedStage]:
+    """The stages of --safety and --shard, which replace the default ones."""
+    stages = stage_list.select(stage_list.all_stages(folder, full=False), SAFETY, full=False) if safety else []
+    if shard is not None:
+        chosen = Shard.named(shard, datetime.now(UTC).date())
+        progress.note(f"shard {chosen.number} of {SHARDS}; repeat it with --shard {chosen.number}")
+        stages += stage_selection.shard_stages(folder, chosen)
+    return [replace(item, default=True) for item in stages]
+
+
+def _for_changes(
+    folder: Path,
+    listed: list[ListedStage],
+    chosen: list[ListedStage],
+    since: str | None,
+    progress: ConsoleProgress,
+    *,
+    with_system_tests: bool,
+) -> list[ListedStage]:
+    """The chosen stages that changed files touch, optionally with the safety stages and the changed system tests."""
+    install([GIT], progress)
+    files = changed_files(project_root(), since)
+    if with_system_tests:
+        safety = [item for item in listed if item.name in SAFETY]
+        chosen = [*chosen, *safety, *stage_selection.changed_system_tests(folder, files)]
+    if others := [item.name for item in stage_selection.touched(listed, files) if item not in chosen]:
+        progress.note(f"also affected, and run by --changed --full: {', '.join(others)}")
+    return stage_selection.touched(chosen, files)
 
 
 def _prepare(stages: list[str], tests: list[Path], *, full: bool, checks: bool, progress: ConsoleProgress) -> None:
     """Installs and brings up to date what the tests run on; with `checks` also looks at patches and jars."""
-    clients = ACKS_TESTS in stages or include(tests, *CLIENT_TESTS)
-    needs = [*BUILD, NETWORKS, *(CLIENTS if clients else ())]
+    clients = {ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, *CLIENT_TESTS)
+    needs = [*BUILD, NETWORKS, *(CLIENTS if clients else ()), *((SHELLCHECK,) if "shellcheck" in stages else ())]
     needs += [*(BACKENDS if "harness" in stages else ()), *((BROWSER,) if "analysis" in stages else ())]
-    watched = {"harness", ACKS_TESTS} & set(stages) or include(tests, "monitoring")
+    watched = {"harness", "harness clusters", ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, "monitoring")
     packaged = {"patch tool", COMPILED, CLEAN_ROOT} & set(stages)
     needs += [*((DEBIAN_TESTS,) if packaged else ()), *(DEBIAN_CHECKS if packaged - {"patch tool"} else ())]
     install([*needs, *((PROMETHEUS,) if watched else ())], progress)
@@ -119,17 +216,17 @@ def _prepare(stages: list[str], tests: list[Path], *, full: bool, checks: bool, 
         gradle(["checkChanges"], "jars: identical to the official ones except for the listed classes", progress)
 
 
-def _list(listed: list[stage_list.ListedStage]) -> None:
+def _list(listed: list[ListedStage]) -> None:
     rows = [
         (
             item.name,
             "yes" if item.default else "no",
-            item.only_full if item.default else "",
+            item.only_full,
             textwrap.fill(" ".join(item.covers), 90, break_on_hyphens=False),
         )
         for item in listed
     ]
-    out.print(table(("STAGE", "BY DEFAULT", "ONLY WITH --full", "DEPENDS ON"), rows))
+    out.print(table(("STAGE", "BY DEFAULT", "ADDED BY --full", "DEPENDS ON"), rows))
 
 
 def results_folder() -> Path:

@@ -95,12 +95,15 @@ def run_suite(
     globals_: Mapping[str, Any] | None = None,
     progress: Progress | None = None,
     attempts: int = 1,
+    subset: int = 0,
+    subsets: int = 1,
 ) -> SessionResult:
     """Runs suites (YAML files), folders, files or `file::Class.method`, one test after the other.
 
     Clusters that an earlier, killed session left are ended before and those of this one after. With more than one
     attempt a test is retried after a set-up failure, and is distinguished from those that passed at once.
-    Raises RackspanError (exit code 2) if there is nothing to run.
+    With several `subsets`, only every n-th test runs, starting at the index `subset`.
+    Raises RackspanError (exit code 2) if there is nothing to run, or a test cannot be loaded.
     """
     progress = progress or Progress()
     symbols = [symbol for path in paths for symbol in ducktape_symbols(path)]
@@ -112,7 +115,7 @@ def run_suite(
     if no_networks:
         progress.note(f"tests that need networks between racks are skipped: {no_networks}")
     command = [*rights, sys.executable, "-m", "harness.ducktape_support.ducktape_main", "--cluster", CLUSTER]
-    command += ["--results-root", str(folder)]
+    command += ["--results-root", str(folder), f"--subset={subset}", f"--subsets={subsets}"]
     command += [
         "--globals",
         json.dumps(dict(globals_ or {})),
@@ -300,12 +303,16 @@ def main() -> int:
     parser.add_argument("--results", type=Path, default=output_root() / "results" / "system")
     parser.add_argument("--global", dest="globals", action="append", default=[], metavar="KEY=VALUE")
     parser.add_argument("--attempts", type=int, default=1, help="attempts after set-up failures")
+    parser.add_argument("--subset", type=int, default=0, help="the subset of the tests to run, starting at 0")
+    parser.add_argument("--subsets", type=int, default=1, help="the number of subsets")
     options = parser.parse_args()
     try:
         globals_ = dict(g.split("=", 1) for g in options.globals)
         # ducktape runs in the project's folder, and these paths are the caller's.
         globals_ |= {key: anchored(globals_[key]) for key in globals_.keys() & {"distribution", "inventory"}}
-        result = run_suite(options.paths, options.results, globals_, _Lines(), options.attempts)
+        result = run_suite(
+            options.paths, options.results, globals_, _Lines(), options.attempts, options.subset, options.subsets
+        )
     except RackspanError as e:
         print(e, file=sys.stderr)
         return int(e.code)

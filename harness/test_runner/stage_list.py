@@ -13,11 +13,13 @@ from pathlib import Path
 
 from harness.common.errors import usage_error
 from harness.common.paths import project_root
+from harness.common.seeds import first_seed
 from harness.distribution.build import gradle_command
 from harness.ducktape_support.suites import chosen_tests
 from harness.network.netns_support import attempt
 from harness.test_runner.second_attempts import OPTIONS
 from harness.test_runner.test_stages import Stage
+from harness.upstream_tests.patched_files import classes_for_patches
 
 # The six tests of the proposal's plan, which `rackspan run` runs.
 PLAN = "system_tests/suites/plan.yml"
@@ -26,16 +28,20 @@ _BESIDE_STOCK = "default_test.py"
 SYSTEM_TESTS = "system tests"  # those that a user names
 ACKS_TESTS = "acks system tests"
 RACK_TESTS = "rack system tests"
-# Two sessions of about the same length: one computes while the other waits. The others are in that of acks.
+# The stages of --safety and their folders of system tests.
+SAFETY = {
+    "recovery tests": ("recovery",),
+    "replication tests": ("replication",),
+    "failover and upgrade tests": ("failover", "upgrade"),
+}
+# The remaining system tests form two stages of about the same length. Other folders than these belong to ACKS_TESTS.
 RACK_FOLDERS = ("proposals", "rack_outage", "upgrade")
-# Files of system tests of which only --full runs all, and the tests that the default runs of each: of a feature it has
-# the shortest test that fails without it.
+# If one of those two stages is named without --full, it runs only the listed tests of these files.
 LONG_TESTS: dict[str, tuple[str, ...]] = {
     "system_tests/acks/compatibility_test.py": ("Compatibility.test_refused_by_brokers_that_do_not_know_it",),
     "system_tests/acks/electable_set_lost_test.py": (),  # ElectableUncleanElectionsTest, of JUnit
     "system_tests/acks/lagging_follower_elected_test.py": (),  # planned_move_test
     "system_tests/acks/leader_cut_off_test.py": (),  # planned_move_test
-    "system_tests/failover/early_failover_test.py": ("EarlyFailover.test_leadership_leaves_an_isolated_rack",),
     "system_tests/frameworks/exactly_once_test.py": (),  # acks/exactly_once_test
     "system_tests/frameworks/slow_follower_test.py": (),  # acks/read_your_writes_test
     "system_tests/frameworks/spark_test.py": (),  # rack_down_test, with other clients
@@ -53,14 +59,6 @@ LONG_TESTS: dict[str, tuple[str, ...]] = {
     "system_tests/rack_outage/two_racks_lost_test.py": (),  # acks/rack_lost_test
     "system_tests/rack_outage/uneven_racks_test.py": (),  # acks/min_racks_test
     "system_tests/rack_outage/waiting_test.py": (),  # markers_test
-    "system_tests/recovery/crashes_test.py": ("Crashes.test_an_empty_disk_is_not_elected",),
-    "system_tests/recovery/interruptions_test.py": (),  # crashes_test
-    "system_tests/recovery/log_directories_test.py": (),  # crashes_test
-    "system_tests/recovery/minimum_changes_test.py": (),  # crashes_test
-    "system_tests/recovery/preferred_leader_test.py": (),  # crashes_test
-    "system_tests/recovery/second_target_test.py": (),  # crashes_test
-    "system_tests/recovery/unclean_election_test.py": (),  # crashes_test
-    "system_tests/replication/streams_test.py": ("Streams.test_the_level_changes_and_a_leader_crashes_under_load",),
     "system_tests/sanity/harness_test.py": ("Harness.test_a_node_that_fails_is_named",),
     "system_tests/sanity/networks_test.py": (),  # harness/tests/network/test_netns_cluster.py
     "system_tests/security/secured_test.py": (),  # harness/tests/tools/test_every_script.py
@@ -69,9 +67,7 @@ LONG_TESTS: dict[str, tuple[str, ...]] = {
     "system_tests/third_party_clients/mapping_test.py": (),  # planned_move_test
     "system_tests/third_party_clients/matrix_test.py": (),  # planned_move_test, with all clients
     "system_tests/third_party_clients/planned_move_test.py": ("ClientsMoved.test_nothing_is_lost_at_level_2",),
-    "system_tests/upgrade/formatted_test.py": (),  # level_test
     "system_tests/upgrade/release_test.py": (),  # level_test
-    "system_tests/upgrade/rolling_test.py": (),  # level_test
     "system_tests/upgrade/unversioned_test.py": (),  # LevelChangesTest and NodeRulesTest, of JUnit
 }
 # All of the main job's comparison runs, and claims nothing.
@@ -80,9 +76,13 @@ CAMPAIGN = 3 * 3600.0  # seconds that a long stage may take on a busy machine
 CLEAN_ROOT = "package in a clean root"
 COMPILED = "tool chain and reproducible build"
 EMPTY_MACHINE = "harness.tests.empty_machine"
-KAFKA = ("kafka-patch", "gradle", "build.gradle")
-HARNESS = ("harness", "campaigns", "kafka-patch", "Dockerfile", "compose.yaml")
+ORDINARY_USER = "harness.tests.ordinary_user"
+KAFKA = ("kafka-patch", "gradle", "build.gradle", "settings.gradle")
+HARNESS = ("harness", "yaml_input", "campaigns", *KAFKA, "Dockerfile", "compose.yaml")
+ANALYSIS = ("spark_analysis", "yaml_input", "rackspan_compat", "harness/run_folder", "docs/results")
 CODE = ("harness", "system_tests", "spark_analysis", "yaml_input", "rackspan_compat", "kafka-patch/kpatch")
+HARNESS_TESTS = ("harness/tests", "system_tests/tests")
+PATCH_TESTS = "kafka-patch/kpatch/tests"
 _INSTALLATION = "harness/tests/installation"
 _COMMAND = str(project_root() / "rackspan")
 
@@ -107,66 +107,68 @@ class ListedStage:
 
 
 def all_stages(folder: Path, full: bool) -> list[ListedStage]:
-    """All stages: checks of the text, then about the longest first; results below `folder`."""
+    """All stages, with results below `folder`. Those of the default come first."""
+    others = [*_cluster_stages(folder, full), *(replace(item, only_full="all") for item in _long_stages(folder))]
+    return [
+        replace(item, limit=max(item.limit, CAMPAIGN)) if item.only_full == "all" or (full and item.only_full) else item
+        for item in (*_default_stages(folder, full), *(replace(item, default=False) for item in others))
+    ]
+
+
+def _default_stages(folder: Path, full: bool) -> list[ListedStage]:
+    """The checks of the source text, then the longest stage first."""
     reports = folder / "reports"
-    made = [
+    junit_reports = project_root() / "build/junit/reports"
+    return [
         *_checks_of_text(),
+        # These tests also check the documents, the length of files and the public names of all packages.
+        _with_variants("harness", (".",), reports, full, "not cluster and not documents and not slow", *HARNESS_TESTS),
+        system_stage("outage plan", [PLAN], folder / "plan"),
+        _with_variants("analysis", ANALYSIS, reports, full, "", "spark_analysis/tests"),
+        ListedStage("JUnit tests of the patches", KAFKA, lambda: gradle_command(["testPatch"]), junit_reports),
+        _with_variants("patch tool", KAFKA, reports, full, "not slow", PATCH_TESTS),
+    ]
+
+
+def _cluster_stages(folder: Path, full: bool) -> list[ListedStage]:
+    """The stages of --safety, and those that are spread over the shards."""
+    reports = folder / "reports"
+    marks = "documents" if full else "documents and not slow"
+    documents = pytest_stage("documents", ("README.md", "docs", *HARNESS), reports, "harness/tests", "-m", marks)
+    pipeline = (*HARNESS, "spark_analysis")
+    return [
+        *(system_stage(name, files_of(name), folder / folders[0]) for name, folders in SAFETY.items()),
         _system_tests(ACKS_TESTS, folder / "acks", full),
         _system_tests(RACK_TESTS, folder / "racks", full),
-        _with_variants("analysis", ("spark_analysis",), reports, full, "", "spark_analysis/tests"),
         _with_variants("harness clusters", HARNESS, reports, full, "cluster and not documents", "harness/tests"),
-        _with_variants(
-            "harness",
-            HARNESS,
-            reports,
-            full,
-            "not cluster and not documents and not slow",
-            "harness/tests",
-            "system_tests/tests",
-        ),
-        _rackspan("main job", ("harness", "spark_analysis"), folder / "main", "run", *SHORT, "--results"),
+        _rackspan("main job", pipeline, folder / "main", "run", *SHORT, "--results"),
         ListedStage(
-            "soak",
-            ("harness", "spark_analysis"),
-            lambda: _soak(reports / "soak", full),
-            only_full="24 cycles over all kinds of fault",
+            "soak", pipeline, lambda: _soak(reports / "soak", full), only_full="24 cycles over all kinds of fault"
         ),
-        replace(
-            _pytest(
-                "documents",
-                ("README.md", "docs", "harness", "kafka-patch"),
-                reports,
-                "harness/tests",
-                "-m",
-                "documents" if full else "documents and not slow",
-            ),
-            only_full="heavy commands, long documents",
-        ),
-        _rackspan("upstream tests", KAFKA, reports / "upstream", "verify-stock", "--out"),
-        ListedStage(
-            "JUnit tests of the patches",
-            KAFKA,
-            lambda: gradle_command(["testPatch"]),
-            project_root() / "build/junit/reports",
-        ),
-        _pytest("patch tool", KAFKA, reports, "kafka-patch/kpatch/tests", "-m", "not slow"),
+        replace(documents, only_full="heavy commands, long documents"),
+        upstream_stage(reports, classes_for_patches),
     ]
-    compiled = _pytest(COMPILED, KAFKA, reports, "kafka-patch/kpatch/tests", "-m", "slow")
-    bases = _rackspan("other bases", (*KAFKA, "harness"), folder / "bases" / "system", "verify-base", "--results")
+
+
+def _long_stages(folder: Path) -> list[ListedStage]:
+    """Builds and installations from scratch, which only --full runs."""
+    reports = folder / "reports"
     slow = ("-m", "slow and not documents")
-    clean = _pytest(CLEAN_ROOT, (*KAFKA, "harness"), reports, "harness/tests", f"--ignore={_INSTALLATION}", *slow)
-    installed = _pytest("installed wheel", ("pyproject.toml", *KAFKA, *CODE), reports, _INSTALLATION, *slow)
-    long_only = [compiled, bases, clean, installed]
-    if importlib.util.find_spec(EMPTY_MACHINE):
-        place = reports / "empty-machine"
-        command = (sys.executable, "-m", EMPTY_MACHINE, "--results", str(place))
-        long_only.append(
-            ListedStage("empty machine", ("rackspan", "requirements.lock"), lambda: command, place, 2 * CAMPAIGN)
-        )
-    return [
-        *(replace(item, limit=max(item.limit, CAMPAIGN)) if full and item.only_full else item for item in made),
-        *(replace(item, limit=max(item.limit, CAMPAIGN), only_full="all", default=False) for item in long_only),
+    stages = [
+        pytest_stage(COMPILED, KAFKA, reports, PATCH_TESTS, "-m", "slow"),
+        _rackspan("other bases", (*KAFKA, "harness"), folder / "bases" / "system", "verify-base", "--results"),
+        pytest_stage(CLEAN_ROOT, (*KAFKA, "harness"), reports, "harness/tests", f"--ignore={_INSTALLATION}", *slow),
+        pytest_stage("installed wheel", (*KAFKA, *CODE), reports, _INSTALLATION, *slow),
     ]
+    for name, program, covers in (
+        ("ordinary user", ORDINARY_USER, (*KAFKA, *CODE)),
+        ("empty machine", EMPTY_MACHINE, ("rackspan", "requirements.lock")),
+    ):
+        if importlib.util.find_spec(program):
+            place = reports / name.replace(" ", "-")
+            command = partial(_module, program, "--results", str(place))
+            stages.append(ListedStage(name, covers, command, place, 2 * CAMPAIGN))
+    return stages
 
 
 def select(listed: Sequence[ListedStage], names: Collection[str], full: bool) -> list[ListedStage]:
@@ -184,9 +186,10 @@ def select(listed: Sequence[ListedStage], names: Collection[str], full: bool) ->
 
 
 def skipped_without_full(listed: Sequence[ListedStage]) -> str:
-    """The stages that only --full runs, as one line."""
-    parts = (f"{item.name} ({item.only_full})" if item.default else item.name for item in listed if item.only_full)
-    return f"only `rackspan test --full` runs: {', '.join(parts)}"
+    """The stages and the parts of stages that the default leaves out, as one line."""
+    left_out = (item for item in listed if item.only_full or not item.default)
+    parts = (f"{item.name} ({item.only_full})" if item.default else item.name for item in left_out)
+    return f"`rackspan test --full` also runs: {', '.join(parts)}"
 
 
 def _checks_of_text() -> list[ListedStage]:
@@ -211,23 +214,32 @@ def _module(*arguments: str) -> Sequence[str]:
     return (sys.executable, "-m", *arguments)
 
 
-def _pytest(name: str, covers: tuple[str, ...], reports: Path, *arguments: str) -> ListedStage:
+def pytest_stage(name: str, covers: tuple[str, ...], reports: Path, *arguments: str) -> ListedStage:
+    """A stage that runs pytest with these arguments."""
     place = reports / name.replace(" ", "-")
-    command = _module("pytest", "-q", "--durations=10", *OPTIONS, *arguments, f"--junitxml={place / 'junit.xml'}")
+    options = ("-q", "--durations=10", f"--hypothesis-seed={first_seed()}", *OPTIONS)
+    command = _module("pytest", *options, *arguments, f"--junitxml={place / 'junit.xml'}")
     return ListedStage(name, covers, lambda: command, place)
 
 
 def _with_variants(
     name: str, covers: tuple[str, ...], reports: Path, full: bool, expression: str, *arguments: str
 ) -> ListedStage:
-    """Tests whose marks fulfil an expression; those with the mark `variant` with --full only."""
+    """Tests whose marks fulfil an expression; those with the mark `variant` run with --full or in a shard."""
     marks = " and ".join(filter(None, (expression, "" if full else "not variant")))
-    return replace(_pytest(name, covers, reports, *arguments, "-m", marks), only_full="variants")
+    return replace(pytest_stage(name, covers, reports, *arguments, "-m", marks), only_full="variants")
 
 
 def _rackspan(name: str, covers: tuple[str, ...], results: Path, *arguments: str) -> ListedStage:
     """A verb whose last option names its results folder."""
     return ListedStage(name, covers, lambda: (_COMMAND, *arguments, str(results)), results)
+
+
+def upstream_stage(reports: Path, classes: Callable[[], Sequence[str]]) -> ListedStage:
+    """A stage that runs test classes of Kafka, which are known only after the build. No stored result is reused."""
+    place = reports / "upstream"
+    command = (_COMMAND, "verify-stock", "--fresh", "--out", str(place))
+    return ListedStage("upstream tests", (*KAFKA, "harness/upstream_tests"), lambda: (*command, *classes()), place)
 
 
 def _soak(out: Path, full: bool) -> Sequence[str]:
@@ -240,23 +252,40 @@ def _soak(out: Path, full: bool) -> Sequence[str]:
     ) + ("cut:rack,cut_one_way,stagger" if backend == "netns" else "pause:rack,pause:controller,change_config")
     short = ("--cycles", "4", "--faults-per-cycle", "5", "--rate", "20", "--faults", faults)
     cycles = ("--cycles", "24", "--faults-per-cycle", "2") if full else short
-    return (_COMMAND, "soak", "--seed", "1", *cycles, "--backend", backend, "--out", str(out))
+    return (_COMMAND, "soak", "--seed", str(first_seed() + 1), *cycles, "--backend", backend, "--out", str(out))
+
+
+def system_stage(name: str, arguments: list[str], folder: Path) -> ListedStage:
+    """A stage that runs a session of system tests with these arguments."""
+    made = system_tests(name, arguments, folder)
+    return ListedStage(name, ("system_tests", *HARNESS), lambda: made.command, made.results, made.limit)
 
 
 def _system_tests(name: str, folder: Path, full: bool) -> ListedStage:
-    files = beside_the_plan(name)
-    made = system_tests(name, files if full else [test for file in files for test in _by_default(file)], folder)
-    long = f"all of {sum(file in LONG_TESTS for file in files)} files of {len(files)}"
-    return ListedStage(made.name, ("system_tests", *HARNESS), lambda: made.command, made.results, made.limit, long)
+    files = files_of(name)
+    made = system_stage(name, files if full else [test for file in files for test in _by_default(file)], folder)
+    return replace(made, only_full=f"all of {sum(file in LONG_TESTS for file in files)} files of {len(files)}")
+
+
+def files_of(name: str) -> list[str]:
+    """The files of system tests in a stage of SAFETY, in ACKS_TESTS or in RACK_TESTS."""
+    halves = (ACKS_TESTS, RACK_TESTS)
+    return [file for half in halves for file in beside_the_plan(half) if (_safety_stage(Path(file)) or half) == name]
+
+
+def _safety_stage(file: Path) -> str | None:
+    if "@needs_release" in (project_root() / file).read_text(encoding="utf-8"):
+        return None  # building an earlier release takes minutes
+    return next((name for name, folders in SAFETY.items() if file.parts[1] in folders), None)
 
 
 def _by_default(file: str) -> list[str]:
-    """The file, or the tests of it that the default runs."""
+    """The file, or the tests of it that run without --full."""
     return [f"{file}::{test}" for test in LONG_TESTS[file]] if file in LONG_TESTS else [file]
 
 
 def beside_the_plan(name: str) -> list[str]:
-    """Files of system tests that the main job does not run and the stage of that name does."""
+    """The files of system tests outside the plan: in RACK_FOLDERS for RACK_TESTS, otherwise in all other folders."""
     root = project_root()
     planned = chosen_tests([PLAN])
     files = sorted(p.relative_to(root) for p in (root / "system_tests").rglob("*_test.py") if p not in planned)
@@ -275,7 +304,7 @@ def plan_stages(folder: Path) -> list[Stage]:
 
 
 def system_tests(name: str, suites: list[str], folder: Path) -> Stage:
-    """Suites or paths of ducktape tests as a stage. A test is retried once after a time-out or a set-up failure."""
+    """Suites or paths of ducktape tests as a stage. A test is retried once after a set-up failure."""
     place = folder / "system"
     session = [sys.executable, "-m", "harness.ducktape_support.session", "--results", str(place), "--attempts", "2"]
     return Stage(name, [*session, *suites], place, limit=4800)

@@ -201,6 +201,7 @@ def test_p0_is_patched_over_stock_and_measured_only_where_stock_takes_part() -> 
     assert verdicts.goals({**data, "modes": modes}, found) == [], "a candidate that waits for all has no other goal"
 
 
+@pytest.mark.variant
 def test_a_silence_that_outlasts_its_fault_is_not_cut_off(spark: SparkSession, tmp_path: Path) -> None:
     fault = {"how": "pause", "target": "c1", "seconds": 1, "recover": 0.5}
     parts = section_of(spark, bench_run(tmp_path / "run", rounds=1, per_block=100, fault=fault)).data["fault"]["parts"]

@@ -140,6 +140,7 @@ def test_p6_is_evaluated_for_each_mode_that_answers_early(spark: SparkSession, t
 
 @pytest.mark.parametrize("how", ["stalls", "pause", "kill"])
 @pytest.mark.parametrize("role", ["candidate", "baseline"])
+@pytest.mark.variant
 def test_goals_are_not_evaluated_for_modes_that_they_do_not_speak_of(tmp_path: Path, how: str, role: str) -> None:
     fault = None if how == "stalls" else {"how": how, "target": "c1", "seconds": 2.5, "recover": 0}
     path = bench_run(tmp_path / "run", fault=fault, of_modes={role: {"acks": "1"}})

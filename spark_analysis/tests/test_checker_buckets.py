@@ -53,6 +53,7 @@ def test_tasks_of_spark_change_no_verdict(spark: SparkSession, every: Path, in_o
         runner.close()
 
 
+@pytest.mark.variant
 def test_in_a_large_run_exactly_what_is_planted_is_found(spark: SparkSession, tmp_path: Path) -> None:
     planted = write_history(tmp_path / "run", 6000, seed=3)
     runner = OnSpark(spark)

@@ -221,6 +221,7 @@ BORDERS: dict[str, tuple[str, Break, str]] = {  # function of stitch, what is in
 
 
 @pytest.mark.parametrize("name", BORDERS)
+@pytest.mark.variant
 def test_a_broken_border_is_noticed(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     function, broken, corruption = BORDERS[name]
     path = folder(tmp_path / "run", [_part(corruption)])

@@ -45,6 +45,7 @@ def without_times(data: dict[str, Any]) -> dict[str, Any]:
     return {name: data[name] for name in ("pooled", "per_block", "ratios", "success", "outcomes", "goals")}
 
 
+@pytest.mark.variant
 def test_a_small_step_of_the_wall_clock_moves_no_record_into_another_block(spark: SparkSession, tmp_path: Path) -> None:
     """0.9 s is below what is refused, and most of a block."""
     path = bench_run(tmp_path / "run", rtt_ms={"b": 2.0, "c": 2.0}, per_block=100)
@@ -73,6 +74,7 @@ def test_a_wall_clock_that_was_set_before_the_run_ended_is_refused(tmp_path: Pat
             read_folder(ended(name, at))
 
 
+@pytest.mark.variant
 def test_times_of_an_outage_are_those_of_the_monotonic_clock(
     spark: SparkSession, tmp_path: Path, document: dict[str, Any]
 ) -> None:

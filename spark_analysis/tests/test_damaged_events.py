@@ -61,6 +61,7 @@ def _refused(run: Path) -> AnalysisError | None:
     return None
 
 
+@pytest.mark.variant
 def test_whatever_is_damaged_in_an_event_or_the_manifest_is_an_error_in_three_parts(run: Path) -> None:
     lines = (run / "events.jsonl").read_text(encoding="utf-8").splitlines()
     manifest, rng = json.loads((run / "manifest.json").read_text(encoding="utf-8")), random.Random(0)

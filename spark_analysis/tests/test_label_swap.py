@@ -83,6 +83,7 @@ def test_the_shift_is_the_difference_at_each_quantile() -> None:
 
 
 @pytest.mark.parametrize(("rounds", "stalls"), [*itertools.product((6, 7, 10, 16), (0.0, 0.3))])
+@pytest.mark.variant
 def test_the_interval_of_alike_variants_holds_no_difference_as_often_as_it_says(rounds: int, stalls: float) -> None:
     """It holds 1 unless the test of no difference rejects it."""
     chance, held = np.random.default_rng(rounds), {500: 0, 990: 0}

@@ -80,6 +80,7 @@ def test_a_run_is_checked_there_as_it_is_here(store: str, tmp_path: Path) -> Non
     assert location(f"{store}/check/check.html").read_bytes().startswith(b"<!doctype html>")
 
 
+@pytest.mark.variant
 def test_a_page_is_computed_there_from_its_counts(store: str, tmp_path: Path) -> None:
     url = put(COUNTS, f"{store}/page")
     assert main(["recompute", url, "--out", f"{store}/again"]) == OK

@@ -80,6 +80,7 @@ def test_two_runs_are_computed_at_a_time_and_keep_their_order(
     assert made["work"]["acks_read"] == 8 and len(made["skipped"]) == 1
 
 
+@pytest.mark.variant
 def test_an_interrupted_report_computes_no_run_to_its_end(tmp_path: Path) -> None:
     runs = [str(small(tmp_path / name, 3)) for name in "abc"]
     command = [sys.executable, "-m", "spark_analysis", "report", *runs, "--out", str(tmp_path / "out")]

@@ -65,6 +65,7 @@ def test_records_fetches_and_polls_are_counted_alike(spark: SparkSession, tmp_pa
 
 
 @pytest.mark.parametrize("fault", [{"how": "kill", "target": "rack:c"}, {"how": "pause", "target": "c1"}])
+@pytest.mark.variant
 def test_the_time_around_a_fault_is_counted_alike(spark: SparkSession, tmp_path: Path, fault: dict[str, Any]) -> None:
     made: dict[str, Any] = {"invalid": {(1, "baseline"): ["2 in sync"]}, "silent": ("candidate", {1})}
     more = {"seconds": 1.0, "recover": 0.3}

@@ -37,6 +37,7 @@ def differing(counts: Path) -> list[str]:
 @pytest.mark.parametrize(
     "counts", [pytest.param(c, id=c.name, marks=[pytest.mark.variant] if c.name == "stock" else []) for c in PUBLISHED]
 )
+@pytest.mark.variant
 def test_each_published_page_is_the_page_of_its_counts(counts: Path) -> None:
     folder = counts.relative_to(ROOT)
     again = f"./rackspan report --from-counts {folder} --into {folder}/report.md"

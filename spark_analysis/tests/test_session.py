@@ -19,6 +19,7 @@ _NAMED = "import socket; socket.sethostname('unknown-to-everybody');"
 _COUNT = "from spark_analysis.session import session; print(session('local[1]').range(3).count())"
 
 
+@pytest.mark.variant
 def test_a_machine_whose_name_cannot_be_resolved_has_a_local_session() -> None:
     if subprocess.run([*_APART, _NAMED], capture_output=True, check=False).returncode:
         pytest.skip("a host name of its own needs user namespaces, which this machine refuses")

@@ -12,6 +12,7 @@ from functools import partial
 
 from ducktape.mark import matrix
 
+from harness.common.seeds import first_seed
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.power import power_cut
@@ -47,7 +48,7 @@ class Trial:
     @classmethod
     def drawn(cls, kind: str, seed: int) -> Trial:
         """The trial of a seed."""
-        return cls(kind, seed, *random.Random(f"{kind} {seed}").sample((1, 2, 3), 3))
+        return cls(kind, seed, *random.Random(f"{kind} {first_seed() + seed}").sample((1, 2, 3), 3))
 
 
 @dataclass(frozen=True)

@@ -9,6 +9,7 @@ from typing import Any
 
 from ducktape.mark import matrix
 
+from harness.common.seeds import first_seed
 from harness.common.wait import Pending, WaitTimeout, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import Acks
@@ -79,7 +80,7 @@ class DrawnPredictions(RackTest):
         """All losses of the clusters of these seeds."""
         answers = AnswerCounts()
         for seed in seeds:
-            self.cluster(draw(seed), answers)
+            self.cluster(draw(first_seed() + seed), answers)
         self.judge(answers)
 
     def with_topics(self, kafka: KafkaRacks, drawn: DrawnCluster, answers: AnswerCounts) -> Play:

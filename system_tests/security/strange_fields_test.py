@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 from collections import Counter
 
+from harness.common.seeds import seeds
 from harness.recording.log_errors import Allowed
 from system_tests.lib import acks, expect
 from system_tests.lib.base import RackTest
@@ -66,7 +67,7 @@ class StrangeFields(RackTest):
                 code = produce_nowhere(kafka.bootstrap, 9, tags)
                 assert code in (None, UNKNOWN_TOPIC_OR_PARTITION), f"number {number}: {tags.hex()}"
             observed: Counter[int | None] = Counter()
-            for seed in range(REQUESTS):
+            for seed in seeds(REQUESTS):
                 chance = random.Random(seed)
                 sound = chance.random() < 1 / 3
                 tags = section(chance, sound)

@@ -35,6 +35,7 @@ def test_a_failed_task_shows_the_output_of_gradle(tmp_path: Path, monkeypatch: p
 
 
 @needs_gradle
+@pytest.mark.variant
 def test_the_output_of_a_task_is_returned() -> None:
     assert "min-insync-racks.patch\tmin.insync.racks" in gradle(["listPatches"], "list", Progress())
 

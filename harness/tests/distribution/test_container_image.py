@@ -19,6 +19,8 @@ from harness.distribution import container_image
 from harness.distribution.locate import find
 from harness.tests.support.limits import STUCK
 
+pytestmark = pytest.mark.variant
+
 NET = "198.19.77"
 ADDRESS = f"{NET}.10"
 ID = "u1f0mCSBTk6UBl3gqAEYdg"
@@ -84,7 +86,6 @@ def printed(container: Any, script: str) -> str:
     return wait_for(f"output of {script[:60]}", lambda: run(container, script) or Pending("no output"), STUCK)
 
 
-@pytest.mark.variant
 def test_a_container_without_variables_is_a_node_that_keeps_its_records(engine: Any, image: str) -> None:
     """Runs as the user 1000, is healthy, and after a clean shutdown starts on the same volume without formatting."""
     kafka = "kafka-console-{}.sh --bootstrap-server localhost:9092 --topic t"
@@ -144,7 +145,6 @@ def test_java_has_the_modules_for_kerberos_ldap_and_jmx(engine: Any, image: str)
     assert {"jdk.security.auth", "jdk.security.jgss", "java.naming", "jdk.naming.dns", "jdk.naming.rmi"} <= modules
 
 
-@pytest.mark.variant
 def test_starts_as_testcontainers_does(engine: Any, image: str) -> None:
     """Testcontainers replaces the command, calls the official start script and waits for a log line."""
     variables = {
@@ -168,7 +168,6 @@ def test_starts_as_testcontainers_does(engine: Any, image: str) -> None:
         assert "BrokerState:Value" in output
 
 
-@pytest.mark.variant
 def test_a_controller_is_healthy_once_it_has_a_quorum(engine: Any, image: str) -> None:
     def controller(node_id: int) -> dict[str, str]:
         return {

@@ -20,7 +20,7 @@ from harness.network.netns_support import attempt
 from harness.tests.support.commands import without_start
 from harness.tests.support.kafka_tools import tool_environment
 
-pytestmark = [pytest.mark.documents, pytest.mark.cluster, pytest.mark.timeout(600)]
+pytestmark = pytest.mark.timeout(600)
 
 DOCUMENTS = sorted(
     {
@@ -35,6 +35,9 @@ _COMMAND = re.compile(r"(?:\./rackspan|bin/[a-z-]+\.sh|(?:\.venv/bin/)?python -m
 ELSEWHERE = {
     "./rackspan test": "runs this test",
     "./rackspan test --full": "runs this test",
+    "./rackspan test --changed": "test_stage_selection.py",
+    "./rackspan test --safety": ".ci/run",
+    "./rackspan test --shard today": ".ci/run",
     "./rackspan build": "before the stages",
     "gradle dist": "before the stages",
     "gradle stockDist": "before the stages",
@@ -220,6 +223,8 @@ def _of(documents: list[Path]) -> pytest.MarkDecorator:
     )
 
 
+@pytest.mark.documents
+@pytest.mark.cluster
 @_of(sorted(DOCUMENTS, key=lambda d: "HOST:9092" in d.read_text()))  # their cluster is not up for the others
 def test_commands_of(document: Path, environment: dict[str, str], brokers: Brokers) -> None:
     wanted = _wanted(document, heavy=False)
@@ -236,6 +241,8 @@ def test_commands_of(document: Path, environment: dict[str, str], brokers: Broke
             run = _run_quickly if command.startswith("./rackspan") else run
 
 
+@pytest.mark.documents
+@pytest.mark.cluster
 @pytest.mark.slow
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize("command", HEAVY)

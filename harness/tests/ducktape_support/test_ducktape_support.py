@@ -305,4 +305,4 @@ def test_clients_are_built_for_the_tests_that_run_them(suite: str, clients: bool
 def test_a_session_without_tests_is_an_error(tmp_path: Path) -> None:
     with pytest.raises(RackspanError, match="no system test was run") as caught:
         run_suite(["system_tests/lib"], tmp_path)
-    assert "ducktape exited with 1" in caught.value.observed
+    assert "system_tests/lib selects no test" in caught.value.observed

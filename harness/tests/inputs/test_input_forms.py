@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from hypothesis import example, given, seed, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from harness.benchmark import campaign, workload
@@ -126,7 +126,6 @@ def test_a_spec_that_cannot_be_honoured_is_rejected_with_its_line(written: str, 
     assert caught.value.observed.startswith("line 3: ") and cause in caught.value.observed
 
 
-@seed(1)
 @SEEDED
 @given(st.sampled_from(sorted(kafka_settings.types("broker"))), st.integers(0, 99), st.sampled_from(["", "q", "qz"]))
 @example("kafka.metrics.polling.interval.secs", 6, "")
@@ -138,7 +137,6 @@ def test_one_typing_error_in_any_setting_is_rejected(name: str, at: int, typed: 
             kafka_settings.check_name("broker", wrong)
 
 
-@seed(2)
 @SEEDED
 @given(
     st.lists(st.from_regex("[aA1/_]?[a1./-]{0,2}[aA1]/?", fullmatch=True) | st.just("ctrl-"), min_size=1, max_size=4)
@@ -158,7 +156,6 @@ KEYS = st.sampled_from(["a", "a1", "a-b", "rtt", "broker", "settings", "seconds"
 VALUES = st.recursive(SCALARS, lambda v: v.map("[{}]".format) | st.builds("{{{}: {}}}".format, KEYS, v), max_leaves=3)
 
 
-@seed(3)
 @settings(SEEDED, max_examples=150)
 @given(st.sampled_from(sorted(ClusterSpec.model_fields.keys() - {"racks"})), VALUES)
 def test_any_value_gives_a_workload_or_an_error_with_a_line(key: str, value: str) -> None:

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 import yaml
-from hypothesis import given, seed, settings
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from yaml_input.errors import InputError
@@ -38,7 +38,6 @@ def error_of(content: str | bytes) -> InputError:
     return caught.value
 
 
-@seed(1)
 @SEEDED
 @given(TREES, st.booleans())
 def test_data_written_as_yaml_or_json_is_read_back(data: Any, flow: bool) -> None:
@@ -46,7 +45,6 @@ def test_data_written_as_yaml_or_json_is_read_back(data: Any, flow: bool) -> Non
     assert read(json.dumps({"top": data})) == {"top": data}
 
 
-@seed(2)
 @SEEDED
 @given(st.from_regex(r"-?[0-9][0-9_.:ex+]{0,6}[0-9]|yes|No|on|OFF|True|false|2026-01-01", fullmatch=True))
 def test_keys_and_values_keep_their_spelling(word: str) -> None:
@@ -54,7 +52,6 @@ def test_keys_and_values_keep_their_spelling(word: str) -> None:
     assert key == as_text(value) == word
 
 
-@seed(3)
 @settings(SEEDED, max_examples=500)
 @given(st.lists(st.sampled_from(PIECES), max_size=14).map(lambda p: "".join(p).encode()) | st.binary(max_size=20))
 def test_any_content_gives_data_or_an_error_with_a_line(content: bytes) -> None:

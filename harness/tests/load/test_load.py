@@ -23,7 +23,10 @@ from harness.tests.support.kafka_tools import tool_environment
 from harness.tests.support.load_broker import JAR, LIBS, MISSING, Broker, stock_broker
 from harness.tests.support.load_clients import answered, client, column, hang, process, produce, read_back
 
-pytestmark = pytest.mark.skipif(MISSING, reason="needs build/load/rackspan-load.jar and the stock distribution")
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.skipif(MISSING, reason="needs build/load/rackspan-load.jar and the stock distribution"),
+]
 
 
 @pytest.fixture(scope="module")

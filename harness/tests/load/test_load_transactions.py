@@ -15,7 +15,10 @@ from harness.load.resident import ResidentClient
 from harness.tests.support.load_broker import MISSING, Broker, stock_broker
 from harness.tests.support.load_clients import client, read_back
 
-pytestmark = pytest.mark.skipif(MISSING, reason="needs build/load/rackspan-load.jar and the stock distribution")
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.skipif(MISSING, reason="needs build/load/rackspan-load.jar and the stock distribution"),
+]
 
 
 @pytest.fixture(scope="module")

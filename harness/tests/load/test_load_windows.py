@@ -20,7 +20,10 @@ from harness.run_folder.run_folder import RunFolder
 from harness.tests.support.load_broker import MISSING, Broker, stock_broker
 from harness.tests.support.load_clients import answered, client, column, passes, process, produce, read_back
 
-pytestmark = pytest.mark.skipif(MISSING, reason="needs build/load/rackspan-load.jar and the stock distribution")
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.skipif(MISSING, reason="needs build/load/rackspan-load.jar and the stock distribution"),
+]
 
 
 @pytest.fixture(scope="module")

@@ -28,7 +28,10 @@ from harness.run_folder.run_folder import read_events
 from harness.tests.support.limits import STUCK
 from harness.tests.support.load_broker import JAR, LIBS, MISSING, Broker, stock_broker
 
-pytestmark = pytest.mark.skipif(MISSING, reason="needs build/load/rackspan-load.jar and the stock distribution")
+pytestmark = [
+    pytest.mark.cluster,
+    pytest.mark.skipif(MISSING, reason="needs build/load/rackspan-load.jar and the stock distribution"),
+]
 
 SUITE = """
 from pathlib import Path
@@ -225,7 +228,6 @@ def test_a_folder_that_others_can_enter_is_refused(tmp_path: Path) -> None:
     assert done.returncode == 2 and f"observed that others can enter {tmp_path}; give it mode 0700" in done.stderr
 
 
-@pytest.mark.cluster
 def test_the_tests_of_a_session_have_one_process(home: Path, tmp_path: Path) -> None:
     (project_root() / "results").mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="loading", dir=project_root() / "results") as place:

@@ -12,6 +12,7 @@ from typer.testing import CliRunner
 
 from harness.cli.app import app
 from harness.common.errors import Exit, RackspanError
+from harness.common.seeds import seeds
 from harness.distribution.locate import find
 from harness.recording.metadata_timeline import timeline
 from harness.soak.checker_process import CheckerProcess
@@ -47,7 +48,7 @@ def test_a_seed_replays_its_faults() -> None:
 
 @pytest.mark.parametrize("kinds", [EVERYWHERE, _ALL])
 def test_as_many_cycles_as_kinds_have_every_kind_of_fault(kinds: Sequence[Kind]) -> None:
-    for seed in range(50):
+    for seed in seeds(50):
         found = Counter(f.kind for f in cycles(seed, len(kinds), kinds))
         assert found.keys() == {f"{what} {whom}" for what, whom in kinds}, seed
     assert Counter(f.kind for f in cycles(7, 300, kinds))["power_cut rack"] > 20, "the ones that matter come most"
@@ -56,7 +57,7 @@ def test_as_many_cycles_as_kinds_have_every_kind_of_fault(kinds: Sequence[Kind])
 @pytest.mark.parametrize("can", [(), _ABLE])
 def test_cycles_of_five_faults_have_every_kind_after_a_fifth_of_them(can: Sequence[str]) -> None:
     kinds = kinds_of("", can)
-    for seed in range(50):
+    for seed in seeds(50):
         drawn = [schedule(seed, n, _RACKS, _BROKERS, kinds, per_cycle=5) for n in range(1, 2 + len(kinds) // 5)]
         assert {f.kind for faults in drawn for f in faults} == {f"{what} {whom}" for what, whom in kinds}, seed
         assert {len(faults) for faults in drawn} <= {5, 6}

@@ -69,6 +69,7 @@ def test_a_soak_is_not_continued_with_another_checker_build_or_cluster(tmp_path:
         ("spark_analysis/statistics/stats.py", False),
     ],
 )
+@pytest.mark.variant
 def test_the_version_of_the_checker_changes_with_what_a_verdict_follows_from(
     tmp_path: Path, changed: str, counts: bool
 ) -> None:

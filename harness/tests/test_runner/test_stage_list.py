@@ -12,6 +12,7 @@ import pytest
 from typer.testing import CliRunner
 
 from harness.cli.app import app
+from harness.common import seeds
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 from harness.test_runner import stage_list
@@ -21,7 +22,6 @@ from harness.test_runner.stage_list import (
     RACK_TESTS,
     ListedStage,
     all_stages,
-    beside_the_plan,
     plan_stages,
     select,
     skipped_without_full,
@@ -35,8 +35,16 @@ def names(full: bool, *chosen: str) -> list[str]:
     return [item.name for item in select(all_stages(Path("results"), full), chosen, full)]
 
 
-def test_full_runs_every_stage_and_the_default_all_but_the_long_ones() -> None:
-    assert set(names(True)) - set(names(False)) == LONG | ({"empty machine"} & set(names(True)))
+def test_full_runs_every_stage_and_the_default_only_the_quick_ones() -> None:
+    text = {"format", "lint", "types", "imports", "checkstyle", "shellcheck"}
+    assert set(names(False)) == text | {
+        "harness",
+        "outage plan",
+        "analysis",
+        "JUnit tests of the patches",
+        "patch tool",
+    }
+    assert set(names(True)) >= {*names(False), *LONG, *stage_list.SAFETY, ACKS_TESTS, RACK_TESTS, "upstream tests"}
     assert len(names(True)) == len(set(names(True)))
 
 
@@ -54,8 +62,7 @@ def test_an_unknown_stage_is_refused_with_the_nearest_name() -> None:
 
 def test_the_default_says_what_it_skips() -> None:
     line = skipped_without_full(all_stages(Path("results"), False))
-    assert line.startswith("only `rackspan test --full` runs: ")
-    for part in ("soak (24 cycles over all kinds of fault)", "documents (heavy commands, long documents)", *LONG):
+    for part in ("--full", "soak", "documents", *stage_list.SAFETY, *LONG):
         assert part in line
 
 
@@ -67,7 +74,7 @@ def test_the_soak_has_four_cycles_by_default_and_24_with_full() -> None:
 
 def test_what_only_full_runs_may_take_three_hours() -> None:
     default, long = ({item.name: item for item in all_stages(Path("results"), full)} for full in (False, True))
-    more = {name for name, item in default.items() if item.default and item.only_full}
+    more = {name for name, item in default.items() if item.only_full not in ("", "all")}
     assert {"acks system tests", "analysis", "soak"} <= more
     assert all(default[name].limit < 2 * 3600 <= long[name].limit for name in more)
     assert all(default[name].limit == item.limit for name, item in long.items() if name not in more)
@@ -87,7 +94,7 @@ def test_every_folder_of_tests_is_in_a_stage() -> None:
 
 def test_every_system_test_is_run_once_by_the_main_job_or_beside_it() -> None:
     root = project_root()
-    beside = [path for name in (ACKS_TESTS, RACK_TESTS) for path in beside_the_plan(name)]
+    beside = [path for name in (ACKS_TESTS, RACK_TESTS, *stage_list.SAFETY) for path in stage_list.files_of(name)]
     sessions = [[word for word in stage.command if word.endswith("_test.py")] for stage in plan_stages(Path("results"))]
     together = [(root / path).resolve() for path in chain(beside, *sessions)]
     assert [len(files) for files in sessions] == [5, 1]
@@ -105,10 +112,6 @@ def test_the_default_leaves_second_variants_to_full() -> None:
     for named in chosen[False] - chosen[True]:
         file, _, test = named.partition("::")
         assert f"def {test.partition('.')[2]}(self)" in (project_root() / file).read_text(), named
-    line = skipped_without_full(all_stages(Path("x"), False))
-    for name in (ACKS_TESTS, RACK_TESTS):
-        files = beside_the_plan(name)
-        assert f"{name} (all of {len(LONG_TESTS.keys() & set(files))} files of {len(files)})" in line
 
 
 def test_variants_are_selected_with_full_only() -> None:
@@ -151,6 +154,8 @@ def prepared(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
         bad = ListedStage("bad", ("harness",), lambda: [sys.executable, "-c", "raise SystemExit(1)"], default=False)
         return [good, replace(bad, only_full="all")]
 
+    monkeypatch.setenv(seeds.VARIABLE, "0")  # so that a seed which the command sets is removed again
+    monkeypatch.delenv(seeds.VARIABLE)
     monkeypatch.setattr(stage_list, "all_stages", listed)
     monkeypatch.setattr("harness.cli.test.results_folder", lambda: tmp_path)
     monkeypatch.setattr("harness.cli.test.install", lambda needs, progress: done.append("install"))
@@ -164,7 +169,7 @@ def test_the_default_runs_its_stages_and_writes_their_times(prepared: list[str],
     done = CliRunner().invoke(app, ["test"])
     assert done.exit_code == 0
     assert done.stdout.splitlines()[-1] == "1 passed, 0 failed"
-    assert "only `rackspan test --full` runs: good (half), bad" in done.stderr
+    assert "good (half), bad" in done.stderr
     assert prepared == ["install", "build", "archive", "checkPatches", "checkChanges"]
     assert [s["stage"] for s in json.loads((tmp_path / "times.json").read_text())["stages"]] == ["good"]
 
@@ -172,7 +177,7 @@ def test_the_default_runs_its_stages_and_writes_their_times(prepared: list[str],
 def test_full_runs_all_and_a_failure_is_the_exit_code(prepared: list[str]) -> None:
     done = CliRunner().invoke(app, ["test", "--full"])
     assert (done.exit_code, done.stdout.splitlines()[-1]) == (1, "1 passed, 1 failed")
-    assert "only `rackspan test --full`" not in done.stderr
+    assert "good (half)" not in done.stderr
 
 
 def test_a_chosen_stage_runs_alone_without_the_checks_of_patches(prepared: list[str]) -> None:
@@ -185,3 +190,22 @@ def test_a_mistyped_stage_installs_nothing(prepared: list[str]) -> None:
     done = CliRunner().invoke(app, ["test", "--stage", "goood"])
     assert isinstance(done.exception, RackspanError) and done.exception.observed == "did you mean 'good'?"
     assert prepared == []
+
+
+def test_the_seed_is_fixed_by_default_and_new_and_printed_with_full(prepared: list[str]) -> None:
+    CliRunner().invoke(app, ["test"])
+    assert seeds.first_seed() == 0
+    printed = CliRunner().invoke(app, ["test", "--full"]).stderr
+    assert seeds.first_seed() > 0 and f"--seed {seeds.first_seed()}" in printed
+    CliRunner().invoke(app, ["test", "--full", "--seed", "7"])
+    commands = {
+        item.name: " ".join(item.command()) for item in select(all_stages(Path(), True), ["soak", "analysis"], True)
+    }
+    assert "--hypothesis-seed=7" in commands["analysis"] and "--seed 8" in commands["soak"]
+
+
+def test_a_run_in_which_every_test_is_skipped_fails(prepared: list[str], tmp_path: Path, home: Path) -> None:
+    imports = "from ducktape.mark import ignore\nfrom ducktape.tests.test import Test\n"
+    (tmp_path / "own_test.py").write_text(f"{imports}class Own(Test):\n    @ignore\n    def test_it(self): pass\n")
+    done = CliRunner().invoke(app, ["test", str(tmp_path / "own_test.py")])
+    assert isinstance(done.exception, RackspanError) and "skipped" in done.exception.observed, done.output

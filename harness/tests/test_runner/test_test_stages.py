@@ -177,6 +177,7 @@ def test_a_stage_that_ignores_its_end_is_killed_with_all_that_it_started(tmp_pat
     assert _ended(int((tmp_path / "pid").read_text()))
 
 
+@pytest.mark.variant
 def test_what_outlives_its_stage_is_killed_and_named(tmp_path: Path) -> None:
     """It holds the stage's output open."""
     leaves = "import subprocess, sys; subprocess.Popen(['sh', '-c', 'sleep 600 & echo $!'])"

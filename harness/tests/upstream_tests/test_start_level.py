@@ -16,6 +16,7 @@ FORMATTER = "org.apache.kafka.metadata.storage.FormatterTest"
 
 
 @pytest.mark.timeout(900)
+@pytest.mark.variant
 def test_clusters_of_the_tests_start_at_the_level_of_the_option(home: Path, tmp_path: Path) -> None:
     verify = ("verify-stock", "--store", str(tmp_path), FORMATTER, "-o", "json")
     known = {}

@@ -276,6 +276,7 @@ def spoiling(name: str, folder: Path) -> Variant:
     return variant
 
 
+@pytest.mark.variant
 def test_what_fails_beside_others_counts_as_it_is_alone(tmp_path: Path) -> None:
     stock, patched = (spoiling(name, tmp_path) for name in ("stock", "rackspan"))
     together = ClassBatch(SPOILING, 300.0)

@@ -18,6 +18,7 @@ CHEAP = CHECKS["without a new epoch"]
 
 
 @pytest.mark.parametrize("name", QUICK)
+@pytest.mark.variant
 def test_the_checker_finds_what_the_table_says(name: str, tmp_path: Path) -> None:
     models.verify(CHECKS[name], models.run(CHECKS[name], tmp_path))
 

@@ -50,6 +50,7 @@ def test_the_simulation_is_compiled_without_its_tests_and_started_with_its_argum
 
 
 @pytest.mark.skipif(not paths.ARTIFACTS.is_file(), reason="artifacts are not resolved: gradle verifyArtifacts")
+@pytest.mark.variant
 def test_the_listed_sources_compile_and_play_a_history(tmp_path: Path) -> None:
     libs = paths.BUILD / "dist" / dist.name(upstream.load(), "rackspan") / "libs"
     assert simulation.run(libs, tmp_path, (0, 0), "", "") == 0

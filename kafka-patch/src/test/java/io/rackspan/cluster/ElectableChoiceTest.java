@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.cluster;
 
+import io.rackspan.Seeds;
 import io.rackspan.protocol.Electable;
 
 import org.junit.jupiter.api.Test;
@@ -196,7 +197,7 @@ final class ElectableChoiceTest {
     /** Any situation: what is proposed has the leader, is of the ISR, suffices, and whoever joins is complete; none is proposed only if none may be. */
     @Test
     void whatIsProposedIsAllowedInAnySituation() {
-        for (int seed = 0; seed < 3_000; seed++) {
+        for (int seed : Seeds.take(3_000)) {
             Random random = new Random(seed);
             isr = IntStream.rangeClosed(1, 6).filter(broker -> broker == 1 || random.nextInt(4) > 0).boxed().toList();
             present = Electable.of(IntStream.rangeClosed(1, 6).filter(broker -> broker == 1 || random.nextInt(3) == 0).boxed().toList());

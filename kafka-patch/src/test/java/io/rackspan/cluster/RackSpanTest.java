@@ -3,6 +3,7 @@ package io.rackspan.cluster;
 
 import org.apache.kafka.storage.internals.log.AppendOrigin;
 
+import io.rackspan.Seeds;
 import io.rackspan.metadata.BrokerRacks;
 
 import org.apache.kafka.common.TopicPartition;
@@ -87,7 +88,7 @@ final class RackSpanTest {
 
     @Test
     void gatesAgreeWithTheRuleForAnyIsr() {
-        for (int seed = 0; seed < 500; seed++) {
+        for (int seed : Seeds.take(500)) {
             Random random = new Random(seed);
             Map<Integer, String> byId = new HashMap<>();
             for (int id = 1; id <= 8; id++)

@@ -9,6 +9,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.MetadataVersion;
 
+import io.rackspan.Seeds;
 import io.rackspan.metadata.EligibleSpan;
 
 import org.junit.jupiter.api.Test;
@@ -260,7 +261,7 @@ final class EligibleLeadersTest {
     @Test
     void anyChangeObeysTheRule() {
         int kept = 0;
-        for (int seed = 0; seed < 20_000; seed++) {
+        for (int seed : Seeds.take(20_000)) {
             Random random = new Random(seed);
             List<Integer> replicas = new ArrayList<>(List.of(0, 1, 2, 3, 4, 5, 6));
             Collections.shuffle(replicas, random);

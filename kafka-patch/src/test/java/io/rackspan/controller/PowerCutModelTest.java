@@ -10,6 +10,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.MetadataVersion;
 
+import io.rackspan.Seeds;
 import io.rackspan.cluster.RackSpan;
 import io.rackspan.metadata.BrokerRacks;
 import io.rackspan.metadata.EligibleSpan;
@@ -193,7 +194,7 @@ final class PowerCutModelTest {
     void aRackThatLosesItsPowerTakesNothingThatWasAcknowledged() {
         int records = 0;
         int elections = 0;
-        for (long seed = 0; seed < SEEDS; seed++) {
+        for (long seed : Seeds.take(SEEDS)) {
             PowerCutModelTest model = new PowerCutModelTest().begin();
             Set<Integer> lost = model.play(seed);
             String steps = "seed " + seed + ", the last steps:\n";

@@ -3,6 +3,7 @@ package io.rackspan.controller;
 
 import org.apache.kafka.controller.RandomRequests;
 
+import io.rackspan.Seeds;
 import io.rackspan.stock.Variant;
 
 import org.junit.jupiter.api.Test;
@@ -27,7 +28,7 @@ final class StockRecordsTest {
         Variant ours = Variant.ours(RandomRequests.class);
         assertNotEquals(stock.call(String.class, "library"), ours.call(String.class, "library"));
         Map<String, Integer> kinds = new TreeMap<>();
-        for (long seed = 0; seed < HISTORIES; seed++) {
+        for (long seed : Seeds.take(HISTORIES)) {
             List<String> expected = stock.call(String.class, "play", seed, REQUESTS).lines().toList();
             List<String> found = ours.call(String.class, "play", seed, REQUESTS).lines().toList();
             for (int line = 0; line < expected.size(); line++)
@@ -44,7 +45,7 @@ final class StockRecordsTest {
     @Test
     void withoutAnElectableSetLevel2WritesThePartitionRecordsOfLevel1ByteForByte() throws Exception {
         int records = 0;
-        for (long seed = 0; seed < HISTORIES; seed++) {
+        for (long seed : Seeds.take(HISTORIES)) {
             List<String> expected = partitionRecords(1, seed);
             assertEquals(expected, partitionRecords(2, seed), "seed " + seed);
             records += expected.size();

@@ -3,6 +3,8 @@ package io.rackspan.failover;
 
 import org.apache.kafka.common.metadata.PartitionChangeRecord;
 
+import io.rackspan.Seeds;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
@@ -42,7 +44,7 @@ final class RandomFaultsTest {
     @Test
     void noBrokerIsReplacedThatAWitnessOrTheControllerHears() {
         int replaced = 0;
-        for (int seed = 0; seed < 300; seed++) {
+        for (int seed : Seeds.take(300)) {
             try (TimedCluster cluster = new TimedCluster("aabbcc", ASSIGNMENTS)) {
                 cutAtRandom(cluster, new Random(seed));
                 String history = "seed " + seed;

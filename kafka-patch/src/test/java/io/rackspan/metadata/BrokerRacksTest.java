@@ -8,6 +8,8 @@ import org.apache.kafka.image.ClusterDelta;
 import org.apache.kafka.image.ClusterImage;
 import org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManagerConfig;
 
+import io.rackspan.Seeds;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -46,7 +48,7 @@ final class BrokerRacksTest {
 
     @Test
     void spanAgreesWithTheOracleForAnyRacksAndAnyReplicas() {
-        for (int seed = 0; seed < 1000; seed++) {
+        for (int seed : Seeds.take(1000)) {
             Random random = new Random(seed);
             Map<Integer, String> racks = new HashMap<>();
             int rackNames = 1 + random.nextInt(6);
@@ -67,7 +69,7 @@ final class BrokerRacksTest {
 
     @Test
     void spanNeverExceedsTheNumberOfReplicasAndGrowsWithThem() {
-        for (int seed = 0; seed < 300; seed++) {
+        for (int seed : Seeds.take(300)) {
             Random random = new Random(seed);
             Map<Integer, String> racks = new HashMap<>();
             for (int id = 0; id < 9; id++)

@@ -3,6 +3,7 @@ package io.rackspan.metadata;
 
 import org.apache.kafka.common.TopicPartition;
 
+import io.rackspan.Seeds;
 import io.rackspan.cluster.RackSpan;
 
 import org.junit.jupiter.api.Test;
@@ -77,7 +78,7 @@ final class EligibleSpanTest {
     /** If they differed, a high watermark would move while the controller still takes those who left for complete. */
     @Test
     void theControllerForgetsWhereTheLeaderLetsTheHighWatermarkMove() {
-        for (int seed = 0; seed < 3000; seed++) {
+        for (int seed : Seeds.take(3000)) {
             Random random = new Random(seed);
             Map<Integer, String> names = new HashMap<>();
             for (int id = 0; id < 8; id++)

@@ -7,6 +7,8 @@ import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.requests.DescribeTopicPartitionsResponse;
 
+import io.rackspan.Seeds;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -115,7 +117,7 @@ final class LedgerTest {
     /** Whatever is noted, in order or not: an offset that was in a range stays in one, and at most {@link Ledger#MOST} are kept. */
     @Test
     void whatWasInARangeStaysInOne() {
-        for (int seed = 0; seed < 300; seed++) {
+        for (int seed : Seeds.take(300)) {
             Random random = new Random(seed);
             Ledger ledger = Ledger.EMPTY;
             List<Long> within = new ArrayList<>();

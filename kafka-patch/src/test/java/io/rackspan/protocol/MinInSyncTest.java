@@ -9,6 +9,8 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 
+import io.rackspan.Seeds;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
@@ -92,7 +94,7 @@ final class MinInSyncTest {
 
     @Test
     void spanIsTheNumberOfDistinctRacks() {
-        for (int seed = 0; seed < 300; seed++) {
+        for (int seed : Seeds.take(300)) {
             Random random = new Random(seed);
             List<Node> isr = new ArrayList<>();
             for (int id = 0; id < random.nextInt(7); id++)

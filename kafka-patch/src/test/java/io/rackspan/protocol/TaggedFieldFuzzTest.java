@@ -17,6 +17,8 @@ import org.apache.kafka.common.requests.MetadataResponse;
 import org.apache.kafka.common.requests.ProduceResponse.PartitionResponse;
 import org.apache.kafka.common.utils.ByteUtils;
 
+import io.rackspan.Seeds;
+
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -47,7 +49,7 @@ final class TaggedFieldFuzzTest {
     @Test
     void aProduceRequestIsReadOrRefused() {
         int read = 0;
-        for (int seed = 0; seed < SEEDS; seed++) {
+        for (int seed : Seeds.take(SEEDS)) {
             Random random = new Random(seed);
             short version = (short) (9 + random.nextInt(ApiKeys.PRODUCE.latestVersion() - 8));
             ByteBuffer plain = MessageUtil.toByteBufferAccessor(new ProduceRequestData().setAcks((short) -1), version).buffer();
@@ -71,7 +73,7 @@ final class TaggedFieldFuzzTest {
     @Test
     void aMetadataResponseIsReadOrRefused() {
         int read = 0;
-        for (int seed = 0; seed < SEEDS; seed++) {
+        for (int seed : Seeds.take(SEEDS)) {
             Random random = new Random(seed);
             short version = (short) (MinInSync.FIRST_VERSION + random.nextInt(ApiKeys.METADATA.latestVersion() - MinInSync.FIRST_VERSION + 1));
             MetadataResponseTopic topic = new MetadataResponseTopic().setName("t").setTopicId(SmallBroker.TOPIC_ID);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.replication;
 
+import io.rackspan.Seeds;
+
 import org.junit.jupiter.api.Test;
 
 import java.util.List;
@@ -124,7 +126,7 @@ final class StreamProtocolTest {
 
     @Test
     void randomHistoriesLeaveNoGapAndConverge() {
-        for (int seed = 0; seed < 500; seed++) {
+        for (int seed : Seeds.take(500)) {
             Random random = new Random(seed);
             StreamPair pair =
                 new StreamPair(3, 1 + random.nextInt(6 * BATCH_BYTES), 1 + random.nextInt(9 * BATCH_BYTES));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.simulation;
 
+import io.rackspan.Seeds;
 import io.rackspan.common.RackspanVersion;
 
 import org.junit.jupiter.api.Test;
@@ -26,7 +27,7 @@ final class SimulationTest {
     void whatIsPromisedIsKeptWhateverHappens() {
         long promised = 0;
         long elections = 0;
-        for (long seed = 0; seed < HISTORIES; seed++) {
+        for (long seed : Seeds.take(HISTORIES)) {
             History history = History.random(seed, Simulate.LENGTH, Peril.SURVIVED);
             Simulation.Outcome outcome = Simulation.play(history, Set.of(), null);
             if (outcome.violation() != null)

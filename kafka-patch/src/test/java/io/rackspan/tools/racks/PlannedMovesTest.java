@@ -10,6 +10,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.MetadataVersion;
 
+import io.rackspan.Seeds;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.Verdict;
 import io.rackspan.metadata.EligibleSpan;
@@ -85,7 +86,7 @@ final class PlannedMovesTest {
     void aMoveEndsAsTheControllerEndsIt() {
         int completed = 0;
         int handedOver = 0;
-        for (int seed = 0; seed < CASES; seed++) {
+        for (int seed : Seeds.take(CASES)) {
             Random random = new Random(seed);
             List<Integer> ids = new ArrayList<>(List.of(1, 2, 3, 4, 5));
             Collections.shuffle(ids, random);

@@ -22,6 +22,7 @@ import org.apache.kafka.server.common.MetadataVersion;
 import org.apache.kafka.storage.internals.log.AppendOrigin;
 import org.apache.kafka.storage.internals.log.LogConfig;
 
+import io.rackspan.Seeds;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.Loss;
 import io.rackspan.prediction.Predictor;
@@ -229,7 +230,7 @@ final class PredictedByBrokersTest {
 
     @Test
     void predictionsAreWhatControllerAndLeaderDo() {
-        for (long seed = 0; seed < CASES; seed++) {
+        for (long seed : Seeds.take(CASES)) {
             Case one = new Case(seed);
             if (!one.isSteady())
                 continue;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks;
 
+import io.rackspan.Seeds;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.Loss;
 import io.rackspan.prediction.ClusterView.Partition;
@@ -68,7 +69,7 @@ final class RepairTest {
     @Test
     void noPlacementIsBetter() {
         int repaired = 0;
-        for (long seed = 0; seed < CASES; seed++) {
+        for (long seed : Seeds.take(CASES)) {
             Random random = new Random(seed);
             StringBuilder racks = new StringBuilder();
             int brokers = 2 + random.nextInt(5);

@@ -1,0 +1,44 @@
+"""Stages for the options --shard and --changed of `rackspan test`."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from pathlib import Path
+
+from harness.test_runner import stage_list
+from harness.test_runner.shards import Shard
+from harness.test_runner.stage_list import ACKS_TESTS, HARNESS, RACK_TESTS, SYSTEM_TESTS, ListedStage
+from harness.upstream_tests.patched_files import classes_for_patches
+
+UNDIVIDED = ("main job", "soak", "documents")  # each shard runs one of them
+LONG_PYTEST = "(cluster or variant) and not documents and not slow"
+_USED_BY_ALL = ("rackspan", "pyproject.toml", "requirements.lock", "harness/test_runner")
+
+
+def shard_stages(folder: Path, shard: Shard) -> list[ListedStage]:
+    """A shard's share of the tests that neither the default nor --safety runs, except those marked `slow`."""
+    reports = folder / "reports"
+    system = [*stage_list.files_of(ACKS_TESTS), *stage_list.files_of(RACK_TESTS)]
+    share = ("-p", "harness.test_runner.pytest_shards", *shard.options, "-m", LONG_PYTEST)
+    return [
+        stage_list.system_stage(SYSTEM_TESTS, [*shard.options, *system], folder / "shard"),
+        *stage_list.select(stage_list.all_stages(folder, full=False), [shard.turn(UNDIVIDED)], full=False),
+        stage_list.pytest_stage("harness", HARNESS, reports, *stage_list.HARNESS_TESTS, stage_list.PATCH_TESTS, *share),
+        stage_list.upstream_stage(reports, lambda: shard.share(classes_for_patches())),
+        stage_list.pytest_stage("analysis", stage_list.ANALYSIS, reports, "spark_analysis/tests", *share),
+    ]
+
+
+def touched(stages: Sequence[ListedStage], changed: Collection[Path]) -> list[ListedStage]:
+    """The stages that depend on one of the changed files."""
+    return [
+        stage
+        for stage in stages
+        if any(file.is_relative_to(path) for file in changed for path in (*stage.covers, *_USED_BY_ALL))
+    ]
+
+
+def changed_system_tests(folder: Path, changed: Collection[Path]) -> list[ListedStage]:
+    """A stage for the changed system tests that would otherwise wait for their shard, if there are any."""
+    files = [file for name in (ACKS_TESTS, RACK_TESTS) for file in stage_list.files_of(name) if Path(file) in changed]
+    return [stage_list.system_stage(SYSTEM_TESTS, files, folder / "changed")] if files else []
