@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 import sys
 from collections.abc import Sequence
@@ -12,6 +13,7 @@ from harness.common.paths import locked_wait, project_root
 from harness.common.progress import Progress
 from harness.common.subprocesses import run
 from harness.distribution import up_to_date
+from harness.distribution.gradle_jvm import older_java
 
 TASKS = ("dist", "stockDist", "loadClient")
 
@@ -23,9 +25,11 @@ def gradle_command(tasks: Sequence[str]) -> list[str]:
         raise environment_error(
             "cannot build",
             observed="gradle is not on PATH",
-            do="install it: apt-get install gradle, or run ./rackspan as root",
+            do="install it (Debian, Ubuntu: sudo apt-get install gradle)",
         )
-    return [program, "--no-daemon", "-q", f"-Ppython={sys.executable}", *tasks]
+    java = older_java(program)
+    start = ["env", f"JAVA_HOME={java}", program, f"-Pjdk={os.environ['JAVA_HOME']}"] if java else [program]
+    return [*start, "--no-daemon", "-q", f"-Ppython={sys.executable}", *tasks]
 
 
 def gradle(tasks: Sequence[str], label: str, progress: Progress, base: str = "") -> str:
@@ -45,6 +49,9 @@ def gradle(tasks: Sequence[str], label: str, progress: Progress, base: str = "")
                 observed="\n".join(done.reported[-40:]),
                 do="fix the reported error and try again",
             )
+    for line in done.reported:
+        if line.startswith("kept in "):
+            progress.note(line)
     return done.printed
 
 

@@ -14,14 +14,19 @@ _RELEASE = re.compile(r'^JAVA_VERSION="(\d+)', re.MULTILINE)
 
 
 def find_jdk(debian: Path = DEBIAN) -> Path | None:
-    """The first with a compiler for 17 to 25: JAVA_HOME, PATH, then 17 and 21 as Debian names them."""
+    """The first with a compiler for 17 to 25: JAVA_HOME, PATH, then /usr/lib/jvm, where 17 and 21 come first."""
     return next((home for home in _places(debian) if version(home) in VERSIONS), None)
 
 
 def version(home: Path) -> int | None:
     """Major version of the JDK in a folder; None if there is no compiler."""
+    return runtime_version(home) if (home / "bin" / "javac").exists() else None
+
+
+def runtime_version(home: Path) -> int | None:
+    """Major version of the JDK or JRE in a folder; None if there is none."""
     release = home / "release"
-    if not (home / "bin" / "javac").exists() or not release.is_file():
+    if not release.is_file():
         return None
     found = _RELEASE.search(release.read_text(encoding="utf-8"))
     return int(found[1]) if found else None
@@ -44,5 +49,5 @@ def _places(debian: Path) -> Iterator[Path]:
         yield Path(given)
     if compiler := shutil.which("javac"):
         yield Path(compiler).resolve().parents[1]
-    for name in ("java-17-openjdk-*", "java-21-openjdk-*"):
+    for name in ("java-17-openjdk-*", "java-21-openjdk-*", "*"):
         yield from sorted(debian.glob(name))

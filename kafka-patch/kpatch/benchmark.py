@@ -6,7 +6,6 @@ import json
 import os
 import random
 import re
-import shutil
 import subprocess
 import tempfile
 from collections.abc import Iterable, Mapping, Sequence
@@ -14,7 +13,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from kpatch import compile as compiler
-from kpatch import junit, paths, toolchain, upstream
+from kpatch import junit, own_files, paths, toolchain, upstream
 from kpatch.benchmark_table import ENOUGH, Cell, Round, parse, table
 from kpatch.errors import KpatchError
 from kpatch.turns import take_turns
@@ -98,7 +97,7 @@ def groups(listing: str, chosen: Mapping[str, Sequence[str]]) -> list[Group]:
 
 
 def _compiled(classes: Path, jars: Sequence[Path]) -> Path:
-    shutil.rmtree(classes, ignore_errors=True)
+    own_files.remove_classes(classes)
     classes.mkdir(parents=True)
     sources = [*sorted(SOURCES.rglob("*.java")), junit.TESTS / "java/io/rackspan/cluster/LeaderFixture.java"]
     # Newer compilers run annotation processors only with an option.

@@ -19,6 +19,7 @@ from kpatch import (
     junit,
     maven,
     models,
+    own_files,
     paths,
     prefixes,
     series,
@@ -95,7 +96,7 @@ def _custom(up: upstream.Upstream, args: argparse.Namespace) -> None:
     archive = folder.with_name(f"{folder.name}.tgz")
     if not (folder.is_dir() and archive.is_file()):
         tree, classes = out / "kafka-src", out / "kafka-classes"
-        shutil.rmtree(tree, ignore_errors=True)
+        own_files.remove_sources(tree)
         worktree.build(tree, up, sources(up))
         custom.apply(tree, up, _say)
         compiler.compile_tree(tree, classes, up, complete=True, progress=_say)
@@ -125,7 +126,7 @@ def _compile_module(up: upstream.Upstream, tree: Path, out: Path) -> None:
     mark, inputs = out / "made-of", compiler.inputs()
     if tree.is_dir() and mark.is_file() and mark.read_text() == inputs:
         return
-    shutil.rmtree(tree, ignore_errors=True)
+    own_files.remove_sources(tree)
     worktree.build(tree, up, sources(up))
     _say(f"sources: {len(up.modules)} modules, {len(series.read_series(paths.PATCHES))} patch(es) applied")
     compiler.compile_tree(tree, out, up, complete=True, progress=_say)

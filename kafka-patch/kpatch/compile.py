@@ -10,9 +10,10 @@ import subprocess
 import time
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
+from functools import cache
 from pathlib import Path
 
-from kpatch import paths, upstream
+from kpatch import own_files, paths, upstream
 from kpatch.errors import KpatchError
 from kpatch.git import git
 from kpatch.resident import Compile
@@ -62,7 +63,15 @@ def inputs() -> str:
 
 def javac_version() -> str:
     """The version of the javac in use, as "17.0.15", without the warnings that a JVM may write beside it."""
-    javac = tools().javac
+    return _version(tools().javac)
+
+
+@cache
+def _is_17(javac: str) -> bool:
+    return _version(javac).startswith("17")
+
+
+def _version(javac: str) -> str:
     done = subprocess.run([javac, "-version"], capture_output=True, text=True)
     version = re.search(r"^javac (\S+)$", done.stdout + done.stderr, re.MULTILINE)
     if done.returncode != 0 or version is None:
@@ -97,7 +106,7 @@ def compile_tree(
     tool = replace(tools(), resident=resident)
     official = upstream.runtime()
     changed = touched(tree)
-    shutil.rmtree(out, ignore_errors=True)
+    own_files.remove_classes(out)
     ready: list[Path] = []
     for module in up.modules:
         sources = sorted(p for p in (tree / module.artifact).rglob("*") if p.suffix in (".java", ".scala"))
@@ -116,7 +125,7 @@ def compile_tree(
 
 def compile_strict(what: str, sources: list[Path], target: Path, path: Iterable[Path], *but: str) -> None:
     """Compiles sources of our own that belong to no upstream module, under the strict rules `but` some lints."""
-    shutil.rmtree(target, ignore_errors=True)
+    own_files.remove_classes(target)
     target.mkdir(parents=True)
     _javac(tools(), what, 17, target, path, [*_STRICT, *(f"-Xlint:-{b}" for b in but)], sources)
 
@@ -145,6 +154,9 @@ def _javac(
     more: Sequence[str],
     sources: list[Path],
 ) -> None:
+    # Each JDK adds lints. Those of JDK 17 are our rules, and a newer one must not fail a user's build.
+    if sources and "-Werror" in more and not _is_17(tool.javac):
+        more = [option for option in more if option != "-Werror"]
     options = ["-proc:none", "-g", "--release", release, "-encoding", "UTF-8", "-d", target, "-cp", _join(path), *more]
     _run(tool, what, "javac", options, sources)
 
@@ -173,5 +185,5 @@ def _in_new_process(tool: Tools, compiler: str, arguments: Sequence[str]) -> tup
     else:
         brief = _BRIEF if sum(word.endswith(".scala") for word in arguments) < _MANY_SOURCES else ()
         command = [tool.java, "-Xss8m", "-Xmx3g", *brief, "-cp", _join(tool.scalac), "scala.tools.nsc.Main"]
-    done = subprocess.run([*command, *arguments], capture_output=True, text=True, check=False)
+    done = subprocess.run([*command, *arguments], capture_output=True, text=True, errors="replace", check=False)
     return done.returncode, done.stderr + done.stdout

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import os
 import re
 from collections.abc import Callable
 from dataclasses import replace
@@ -16,8 +17,11 @@ from kpatch.upstream import Custom, Upstream
 _NAME = re.compile(r"[a-z][a-z0-9-]{0,31}")
 _RESERVED = ("rackspan", "stock")
 # A line that names files in a patch, and a source folder of Apache Kafka's repository in it.
-_FILE_LINE = re.compile(rb"^(?:diff --git a/|--- a/|\+\+\+ b/).*$", re.MULTILINE)
-_KAFKA_FOLDER = re.compile(rb"(?<= [ab]/)([\w-]+)/src/main/(?:java|scala)/")
+_FILE_LINE = re.compile(rb"^(?:diff --git a/|--- a/|\+\+\+ b/|(?:rename|copy) (?:from|to) ).*$", re.MULTILINE)
+_KAFKA_FOLDER = re.compile(rb"( (?:[ab]/)?)((?:connect/)?[\w-]+)/src/main/(?:java|scala)/")
+_BLOB = re.compile(rb"^index ([0-9a-f]{7,})\.\..*\n--- a/(\S+)", re.MULTILINE)
+_CHANGED_FILE = re.compile(rb"^--- [^/\s]+/(\S+).*\n\+\+\+ .*\n((?:(?!--- .*\n\+\+\+ ).*\n)*)", re.MULTILINE)
+_HUNK = re.compile(rb"^@@ -(\d+)(?:,(\d+))? .*\n((?:(?!@@ ).*\n)*)", re.MULTILINE)
 _TESTS = "*/src/test/*"
 
 
@@ -61,17 +65,19 @@ def apply(tree: Path, up: Upstream, progress: Callable[[str], None]) -> None:
     """Applies the custom patches to a tree that has Rackspan's. Raises KpatchError."""
     for file in up.custom.patches if up.custom else ():
         text = _in_tree_layout(file.read_bytes())
-        options = ("--unidiff-zero", "--whitespace=nowarn", f"--exclude={_TESTS}")
+        options = ["--whitespace=nowarn", f"--exclude={_TESTS}"]
         try:
             listing = git(tree, "apply", "--numstat", "-z", *options, stdin=text)
             changed = [entry.rpartition("\t")[2] for entry in listing.split("\0") if entry]
             if changed and not (unusable := _not_compiled(changed, up)):
-                git(tree, "apply", "--index", *options, stdin=text)
+                for part in re.split(rb"(?m)^(?=diff --git )", text):
+                    _apply_part(tree, part, options)
         except KpatchError as e:
             raise KpatchError(
                 f"{file.name} does not apply",
                 e.observed,
-                f"Make the patch against {up.name} {up.version} with Rackspan's patches (`gradle applyPatches`)",
+                f"Make the patch with context lines, against {up.name} {up.version} with Rackspan's patches "
+                "(`rackspan patch apply`)",
             ) from None
         if not changed or unusable:
             raise KpatchError(
@@ -83,11 +89,44 @@ def apply(tree: Path, up: Upstream, progress: Callable[[str], None]) -> None:
         progress(f"{file.name}: {len(changed)} source file(s) changed{skipped}")
 
 
+def _apply_part(tree: Path, part: bytes, options: list[str]) -> None:
+    """Applies one `diff --git` section, or a plain diff. Raises KpatchError if the place of a hunk is a guess."""
+    if not part.startswith(b"diff --git ") and not _HUNK.search(part):
+        return  # The commit message.
+    blob = _BLOB.search(part)
+    if blob and git(tree, "hash-object", "--", os.fsdecode(blob[2]), ok=False).startswith(blob[1].decode()):
+        options = [*options, "--unidiff-zero"]  # The patch was made against this very file, so its line numbers hold.
+    else:
+        for name, hunks in _CHANGED_FILE.findall(part):
+            if b"/src/test/" not in name and (file := tree / os.fsdecode(name)).is_file():
+                _require_one_place(file, hunks)
+    git(tree, "apply", "--index", *options, stdin=part)
+
+
+def _require_one_place(file: Path, hunks: bytes) -> None:
+    """Git puts a hunk at the match nearest to its line number, but Rackspan's patches have moved the lines."""
+    source = b"\n" + file.read_bytes()
+    for start, count, body in _HUNK.findall(hunks):
+        old = [line for line in body.split(b"\n") if line[:1] in (b" ", b"-", b"")][: int(count or 1)]
+        wanted = b"\n" + b"".join(line[1:] + b"\n" for line in old)
+        if wanted != source and all(line.startswith(b"-") for line in old):
+            problem = "has no context lines"
+        elif source.find(wanted) != source.rfind(wanted):
+            problem = "fits in several places and needs more context lines"
+        else:
+            continue
+        observed = f"the hunk at line {int(start)} of {file.name} {problem}, unless it is made against the work tree"
+        raise KpatchError("a hunk has no certain place", observed, "Add context lines")
+
+
 def _in_tree_layout(patch: bytes) -> bytes:
     """Rewrites the paths of Apache Kafka's repository, such as core/src/main/scala/, to those of the work tree."""
 
     def artifact(folder: re.Match[bytes]) -> bytes:
-        return b"kafka_2.13/" if folder[1] == b"core" else b"kafka-" + folder[1] + b"/"
+        before, name = folder.groups()
+        if name.startswith(b"connect/"):
+            return before + name.replace(b"/", b"-") + b"/"
+        return before + (b"kafka_2.13" if name == b"core" else b"kafka-" + name) + b"/"
 
     return _FILE_LINE.sub(lambda line: _KAFKA_FOLDER.sub(artifact, line[0]), patch)
 

@@ -11,7 +11,7 @@ import zipfile
 from pathlib import Path
 
 from kpatch import compile as compiler
-from kpatch import jars, licences, paths, scripts, series, upstream
+from kpatch import jars, licences, own_files, paths, scripts, series, upstream
 
 TEMPLATES = paths.KAFKA_PATCH / "dist"
 VERSION_SCRIPT = "rackspan-kafka.sh"
@@ -62,7 +62,7 @@ def assemble(
 ) -> Path:
     """Writes `out/<name>/`; with `tree` and `classes` the patched jars, else the official ones. Returns the folder."""
     target = out / name(up, kind)
-    new = target.with_name(target.name + ".new")
+    new = target.with_name(f".{target.name}.new")
     shutil.rmtree(new, ignore_errors=True)
     libs = new / "libs"
     libs.mkdir(parents=True)
@@ -102,13 +102,7 @@ def assemble(
     # The umask of whoever builds must not show in the archive.
     for file in [new, *new.rglob("*")]:
         file.chmod(0o755 if file.is_dir() or file.suffix == ".sh" else 0o644)
-    # Removing takes seconds on a busy machine; whoever uses the folder must not find half of it meanwhile.
-    old = target.with_name(target.name + ".old")
-    shutil.rmtree(old, ignore_errors=True)
-    if target.exists():
-        target.rename(old)
-    new.rename(target)
-    shutil.rmtree(old, ignore_errors=True)
+    own_files.replace_distribution(new, target)
     return target
 
 

@@ -45,7 +45,9 @@ def run(libs: Path, out: Path, classes: list[str]) -> int:
     folder = out / "tmp"
     folder.mkdir(parents=True, exist_ok=True)
     command = [compiler.tools().java, "-Xmx2g", *(() if classes else _BRIEF)]
-    command += ["-Djava.security.manager=allow", f"-Djava.io.tmpdir={folder}"]
+    # Starting at JDK 24, a JVM with this option does not start.
+    command += ["-Djava.security.manager=allow"] if int(compiler.javac_version()[:2]) < 24 else []
+    command.append(f"-Djava.io.tmpdir={folder}")
     # Bytes on the wire and records in the metadata log are compared with those of the official classes.
     command.append(f"-Drackspan.stock.path={os.pathsep.join(map(str, _official()))}")
     command += [
@@ -54,5 +56,5 @@ def run(libs: Path, out: Path, classes: list[str]) -> int:
         "org.junit.platform.console.ConsoleLauncher",
         "execute",
     ]
-    command += ["--details=tree", "--disable-banner", f"--reports-dir={out / 'reports'}", *select]
+    command += ["--details=tree", "--disable-banner", "--fail-if-no-tests", f"--reports-dir={out / 'reports'}", *select]
     return subprocess.run(command, cwd=out, check=False).returncode

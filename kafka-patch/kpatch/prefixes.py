@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import re
-import shutil
 from collections.abc import Iterable
 from pathlib import Path
 
 from kpatch import compile as compiler
-from kpatch import paths, resident, series, upstream, worktree
+from kpatch import own_files, paths, resident, series, upstream, worktree
 from kpatch.errors import KpatchError
 from kpatch.git import git
 
@@ -21,7 +20,7 @@ def check(up: upstream.Upstream, sources: dict[str, Path], out: Path, say: compi
     Raises KpatchError with the compiler's text and the patch that does not compile.
     """
     tree = out / "src"
-    shutil.rmtree(tree, ignore_errors=True)
+    own_files.remove_sources(tree)
     worktree.import_base(tree, up, sources)
     own = [file for module in up.modules for file in sorted(module.own.rglob("*.java"))]
     names = series.read_series(paths.PATCHES)

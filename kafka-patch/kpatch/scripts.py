@@ -21,7 +21,10 @@ if [ $# -eq 0 ]; then
   echo "usage: {script} [-daemon] {arguments}" >&2
   exit 1
 fi
-{defaults}export KAFKA_LOG4J_OPTS=${{KAFKA_LOG4J_OPTS:--Dlog4j2.configurationFile=$here/../config/{log}}}
+log4j=$here/../config/{log}
+# Options are split at spaces, so such a path is passed as a URL.
+case $log4j in *' '*) log4j=${{log4j//%/%25}}; log4j=file://${{log4j// /%20}} ;; esac
+{defaults}export KAFKA_LOG4J_OPTS=${{KAFKA_LOG4J_OPTS:--Dlog4j2.configurationFile=$log4j}}
 read -r -a extra <<< "${{EXTRA_ARGS-{options}}}" || true
 exec "$here/kafka-run-class.sh" ${{daemon[@]+"${{daemon[@]}}"}} ${{extra[@]+"${{extra[@]}}"}} {class_} "$@"
 """

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import re
-import shutil
 import zipfile
 from dataclasses import dataclass
 from pathlib import Path
 
 from kpatch import compile as compiler
-from kpatch import jars, upstream, worktree
+from kpatch import jars, own_files, upstream, worktree
+from kpatch.errors import KpatchError
 
 # The official classes carry the lambda numbering of javac 25 (older ones number lambdas of a class in another order).
 OFFICIAL_JAVAC = 25
@@ -43,10 +43,12 @@ def compare(
     up: upstream.Upstream, sources: dict[str, Path], out: Path, only: list[str], say: compiler.Progress
 ) -> list[Comparison]:
     """Compiles all sources of the unpatched modules and compares every class with the official one, byte for byte."""
+    if unknown := sorted(set(only) - {m.artifact for m in up.modules}):
+        raise KpatchError("no such module", ", ".join(unknown), "Choose an artifact of kafka-patch/upstream.toml")
     wanted = upstream.Upstream(
         up.name, up.version, up.scala, up.build, tuple(m for m in up.modules if not only or m.artifact in only)
     )
-    shutil.rmtree(out, ignore_errors=True)
+    own_files.remove_sources(out / "src")
     worktree.import_base(out / "src", wanted, sources)
     compiler.compile_tree(out / "src", out / "classes", wanted, complete=True, progress=say, own=())
     return [_compare(m, out) for m in wanted.modules]

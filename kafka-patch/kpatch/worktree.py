@@ -96,6 +96,12 @@ def apply(
 ) -> str:
     """`applyPatches`: (re)makes the developer's tree. Refuses to discard what the patches do not hold."""
     if work.exists():
+        if not (work / ".git").exists():
+            raise KpatchError(f"{work} is not a work tree", "it has no .git", "Move it away")
+        if others := git(work, "for-each-ref", "--no-merged=HEAD", "--format=%(refname)").split():
+            raise KpatchError(
+                "work tree has commits that no patch holds", ", ".join(others), "Delete them, or move the tree away"
+            )
         if dirty := git(work, "status", "--porcelain").strip():
             raise KpatchError(
                 "work tree has uncommitted changes", dirty.splitlines()[0], f"Commit them in {work.name}/, then rebuild"
@@ -122,6 +128,9 @@ def rebuild(work: Path = paths.WORK, patches: Path = paths.PATCHES) -> list[str]
         raise KpatchError("work tree has uncommitted changes", dirty.splitlines()[0], "Commit them there first")
     new = export(work)
     old = _on_disk(patches)
+    listed = (patches / "series").read_text().split() if (patches / "series").is_file() else []
+    if foreign := sorted(old.keys() - new.keys() - set(listed)):
+        raise KpatchError("patch is not in series", ", ".join(foreign), "Commit it in the work tree, or move it away")
     patches.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=patches.parent) as aside:
         for name, text in {**new, "series": "".join(f"{n}\n" for n in new)}.items():

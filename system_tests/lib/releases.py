@@ -55,7 +55,11 @@ def _build(commit: str, cache: Path) -> None:
     shutil.rmtree(source, ignore_errors=True)
     _step(commit, ["git", "clone", "--quiet", "--shared", "--no-checkout", str(project_root()), str(source)])
     _step(commit, ["git", "-C", str(source), "checkout", "--quiet", "--detach", commit])
-    _step(commit, gradle_command(["--project-dir", str(source), "dist"]))
+    # Earlier releases knew only Gradle 4 and the lints of JDK 17. Neither change affects their classes.
+    compiler = source / "kafka-patch" / "kpatch" / "compile.py"
+    compiler.write_bytes(compiler.read_bytes().replace(b'"-Werror", ', b""))
+    metadata = project_root() / "gradle" / "pom-metadata.gradle"
+    _step(commit, gradle_command(["--init-script", str(metadata), "--project-dir", str(source), "dist"]))
     find("rackspan", source / "build" / "dist").home.rename(cache)
     shutil.rmtree(source)
 

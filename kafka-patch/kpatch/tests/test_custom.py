@@ -3,12 +3,14 @@
 # mypy: allow-untyped-defs, allow-untyped-calls
 
 import zipfile
+from dataclasses import replace
 
 import pytest
 
 from kpatch import compile as compiler
-from kpatch import custom, dist, jars, worktree
+from kpatch import custom, dist, jars, upstream, worktree
 from kpatch.errors import KpatchError
+from kpatch.git import git
 from kpatch.upstream import Module, Upstream
 
 MODULES = (Module("kafka-clients", 11, frozenset(), ()), Module("kafka_2.13", 17, frozenset(), ("-opt:local",)))
@@ -103,3 +105,28 @@ def test_a_change_that_would_not_reach_the_jars_is_rejected(build, tree, path):
     with pytest.raises(KpatchError, match="cannot be built into a broker"):
         custom.apply(tree, build({"a.patch": addition(path)}), print)
     assert compiler.touched(tree) == set()
+
+
+@pytest.mark.parametrize("module", [module.artifact for module in upstream.load().modules])
+def test_every_listed_module_is_found_by_its_folder_in_the_repository(build, tree, module):
+    folder = {"kafka_2.13": "core", "connect-mirror": "connect/mirror"}.get(module, module.removeprefix("kafka-"))
+    up = build({"a.patch": addition(f"{folder}/src/main/java/p/New.java")})
+    custom.apply(tree, replace(up, modules=upstream.load().modules), print)
+    assert compiler.touched(tree) == {f"{module}/p/New.java"}
+
+
+@pytest.mark.parametrize(("context", "error"), [(0, "no context"), (1, "several places"), (2, None)])
+@pytest.mark.parametrize("shift", ["", "// moved\n" * 3])
+def test_a_hunk_lands_in_its_method_or_is_rejected(build, tree, context, error, shift):
+    file, before = tree / "kafka-clients/p/A.java", "first()\n{\n}\nsecond()\n{\n}\nend\n"
+    after = before.replace("second()\n{\n", "second()\n{\naudit\n")
+    for text in (before, after, shift + before):
+        file.write_text(text)
+        git(tree, "commit", "-am", "Change")
+    up = build({"a.patch": git(tree, "format-patch", "-1", "--stdout", f"-U{context}", "HEAD~")})
+    if shift and error:
+        with pytest.raises(KpatchError, match=error):
+            custom.apply(tree, up, print)
+    else:
+        custom.apply(tree, up, print)
+        assert file.read_text() == shift + after

@@ -167,3 +167,15 @@ def test_a_class_without_its_licence_is_named(tmp_path: Path) -> None:
     (tmp_path / "Good.java").write_text(f"{checks.LICENCE}\nclass Good {{}}\n")
     (tmp_path / "Bare.java").write_text("class Bare {}\n")
     assert checks.licences(tmp_path) == [f"Bare.java: begin it with the line {checks.LICENCE}"]
+
+
+def test_a_stash_and_a_patch_outside_the_series_are_kept(tree: Path, sources: dict[str, Path], tmp_path: Path) -> None:
+    patches = tmp_path / "patches"
+    worktree.rebuild(tree, patches)
+    (tree / "m/p/A.java").write_text("unfinished")
+    git(tree, "stash")
+    with pytest.raises(KpatchError, match="refs/stash"):
+        worktree.apply(UP, sources, tree, patches)
+    (patches / "mine.patch").touch()
+    with pytest.raises(KpatchError, match=r"mine\.patch"):
+        worktree.rebuild(tree, patches)

@@ -120,7 +120,7 @@ final class Output {
 
     /** Writes a document to a file, which is there complete or not at all. */
     static void write(Path file, Object document) throws IOException {
-        Path aside = file.resolveSibling(file.getFileName() + ".new");
+        Path aside = file.resolveSibling("." + file.getFileName() + "." + ProcessHandle.current().pid());
         Files.writeString(aside, MAPPER.writeValueAsString(document) + "\n");
         Files.move(aside, file, StandardCopyOption.ATOMIC_MOVE);
     }
