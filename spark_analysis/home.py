@@ -14,7 +14,7 @@ _HAS_PROJECT = _PROJECT.with_name("build.gradle").is_file()
 def project_version() -> str:
     """The version of Rackspan."""
     if not _HAS_PROJECT:
-        return metadata.version("rackspan")
+        return metadata.version("rackspan").replace(".post", "-")
     return str(tomllib.loads(_PROJECT.read_text(encoding="utf-8"))["project"]["version"])
 
 

@@ -68,6 +68,10 @@ class Backend(ABC):
     def take_down(self) -> None:  # noqa: B027  # not every backend makes something
         """Ends what `bring_up` made."""
 
+    def suspend(self) -> None:
+        """Like `take_down`, but the data of the nodes stays for the next `bring_up`."""
+        self.take_down()
+
     def links(self, plan: Plan) -> Links:
         """Delays and cuts between racks. Raises RackspanError (exit code 4) where there are none."""
         self.require(Capability.CUT)

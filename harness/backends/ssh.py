@@ -131,6 +131,12 @@ class SshBackend(Backend):
 
         Raises RackspanError if a machine cannot be entered.
         """
+        self._end(keep_data=False)
+
+    def suspend(self) -> None:
+        self._end(keep_data=True)
+
+    def _end(self, *, keep_data: bool) -> None:
         if not (self.folder / MACHINES).exists():  # written before anything is brought to a machine
             return
         hosts = self._hosts()
@@ -138,7 +144,8 @@ class SshBackend(Backend):
         if (self.folder / APPLIED).exists():
             _route(hosts, {h.name: [] for h in hosts})
         end_processes(self.folder, self)
-        self._each(hosts, lambda h: h.run(["rm", "-rf", "--", self._remote(str(self.folder), h)]))
+        if not keep_data:
+            self._each(hosts, lambda h: h.run(["rm", "-rf", "--", self._remote(str(self.folder), h)]))
         for host in hosts:
             host.connection.close()
 

@@ -42,6 +42,7 @@ from harness.cli.output import announce_end
 from harness.cli.version import print_version
 from harness.common import process_tree
 from harness.common.errors import Exit, RackspanError, environment_error
+from harness.common.installation import fitted
 from harness.common.paths import state_home
 from harness.distribution.jdk import use_jdk
 from harness.network import namespaces
@@ -129,6 +130,7 @@ def main() -> NoReturn:
     try:
         app(prog_name="rackspan")
     except RackspanError as e:
+        e.do = fitted(e.do)
         print(f"error: {e}", file=sys.stderr)
         sys.exit(e.code)
     except BrokenPipeError:

@@ -9,21 +9,27 @@ import shutil
 import socket
 import subprocess
 from dataclasses import dataclass
+from importlib import metadata
 from pathlib import Path
 
 from harness.common.errors import RackspanError
-from harness.common.paths import state_home
+from harness.common.installation import fitted
+from harness.common.paths import output_root, project_root, state_home
+from harness.distribution import jdk
+from harness.distribution.build import gradle_command
+from harness.distribution.gradle_jvm import gradle_version
 from harness.distribution.locate import KINDS, find
 from harness.network.netns_support import attempt
 
 DEFAULT_CLUSTER_MB = 2300  # resident memory of 6 brokers and 3 controllers with default heaps, and some room
 DEFAULT_CLUSTER = f"the default cluster ({DEFAULT_CLUSTER_MB} MB)"
 DISK_MB = 2000
+_BUILDING = "build, run and test"
 
 
 @dataclass(frozen=True)
 class Check:
-    """The result of one check: `disables` is what cannot be used without it, `needed` says that nothing can."""
+    """The result of one check: `disables` is what cannot be used without it, `needed` makes `doctor` fail."""
 
     name: str
     ok: bool
@@ -34,7 +40,19 @@ class Check:
 
 def examine() -> list[Check]:
     """Runs all checks; never raises."""
-    own = [_java(), _commands(), _loopback(), _cores(), _memory(), _disk()]
+    own = [
+        _java(),
+        _compiler(),
+        _gradle(),
+        _git(),
+        _spark(),
+        _commands(),
+        *_folders(),
+        _loopback(),
+        _cores(),
+        _memory(),
+        _disk(),
+    ]
     return [*own, *(_distribution(kind) for kind in KINDS), _networks(), _docker()]
 
 
@@ -51,6 +69,54 @@ def _java() -> Check:
     ok = version is not None and int(version[1]) >= 17
     observed = text.splitlines()[0] if text else "no java in JAVA_HOME or on PATH"
     return Check("java 17 or later", ok, True, observed, "everything")
+
+
+def _compiler() -> Check:
+    home = jdk.find_jdk()
+    observed = f"version {jdk.version(home)} in {home}" if home else _install("openjdk-17-jdk-headless")
+    return Check("JDK 17 to 25", home is not None, True, observed, "builds, clusters and reports")
+
+
+def _gradle() -> Check:
+    try:
+        gradle_command([])
+    except RackspanError as e:
+        return Check("gradle", False, True, f"{e.brief}; {e.do}", _BUILDING)
+    program = str(shutil.which("gradle"))
+    version = ".".join(map(str, gradle_version(program) or ["unknown"]))
+    return Check("gradle", True, True, f"version {version} at {program}", _BUILDING)
+
+
+def _git() -> Check:
+    program = shutil.which("git")
+    return Check("git", program is not None, True, program or _install("git"), _BUILDING)
+
+
+def _install(package: str) -> str:
+    return f"not found; install it (Debian, Ubuntu: sudo apt-get install {package})"
+
+
+def _spark() -> Check:
+    try:
+        observed = f"version {metadata.version('pyspark')}"
+    except metadata.PackageNotFoundError:
+        return Check("pyspark", False, True, "not found; install Rackspan with its dependencies", "reports")
+    ignored = "; SPARK_HOME is not used" if os.environ.get("SPARK_HOME") else ""
+    return Check("pyspark", True, True, observed + ignored, "reports")
+
+
+def _folders() -> list[Check]:
+    checks = []
+    for use, folder in {"builds": project_root() / "build", "clusters": state_home(), "runs": output_root()}.items():
+        nearest = _nearest(folder)
+        ok = nearest.is_dir() and os.access(nearest, os.W_OK)
+        observed = str(folder) if ok else f"{nearest} is not a writable folder"
+        checks.append(Check(f"folder for {use}", ok, use != "runs", observed, use))
+    return checks
+
+
+def _nearest(folder: Path) -> Path:
+    return next(path for path in (folder, *folder.parents) if os.access(path, os.F_OK))
 
 
 def _commands() -> Check:
@@ -84,7 +150,7 @@ def _memory() -> Check:
 
 def _disk() -> Check:
     home = state_home()
-    free = shutil.disk_usage(next(p for p in (home, *home.parents) if p.exists())).free >> 20
+    free = shutil.disk_usage(_nearest(home)).free >> 20
     return Check("disk", free >= DISK_MB, False, f"{free} MB free at {home}", "runs of more than a few minutes")
 
 
@@ -92,7 +158,7 @@ def _distribution(kind: str) -> Check:
     try:
         return Check(f"distribution {kind}", True, False, find(kind).version, f"{kind} clusters")
     except RackspanError as e:
-        return Check(f"distribution {kind}", False, False, f"{e.brief}; {e.do}", f"{kind} clusters")
+        return Check(f"distribution {kind}", False, False, f"{e.brief}; {fitted(e.do)}", f"{kind} clusters")
 
 
 def _networks() -> Check:

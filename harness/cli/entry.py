@@ -7,10 +7,12 @@ from typing import NoReturn
 
 from harness.common.errors import RackspanError, environment_error
 from harness.common.installation import source_root
+from harness.common.text_encoding import use_utf8
 
 
 def main() -> NoReturn:
     """Runs the command and exits with its code."""
+    use_utf8()
     try:
         _require_linux(sys.platform)
         source_root()

@@ -12,6 +12,7 @@ from harness.cluster import cluster_folders
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.targets import CONTROLLER, LEADER
 from harness.common.errors import RackspanError, usage_error
+from harness.network import namespaces
 
 
 def complete_name(incomplete: str) -> list[str]:
@@ -126,7 +127,7 @@ def named(argument: str | None, option: str | None) -> str | None:
 def chosen(name: str | None) -> KafkaCluster:
     """The cluster of that name, else the only one there is. Raises RackspanError (exit code 2)."""
     if name is not None:
-        return KafkaCluster.open(name, ConsoleProgress())
+        return _opened(name)
     names = cluster_folders.names()
     if not names:
         raise usage_error(
@@ -138,4 +139,12 @@ def chosen(name: str | None) -> KafkaCluster:
             observed=f"clusters: {', '.join(names)}",
             do="choose one with --cluster NAME",
         )
-    return KafkaCluster.open(names[0], ConsoleProgress())
+    return _opened(names[0])
+
+
+def _opened(name: str) -> KafkaCluster:
+    """Without root, entering a cluster's network restarts the command, so that happens before anything is changed."""
+    cluster = KafkaCluster.open(name, ConsoleProgress())
+    if cluster.backend.name == "netns" and not namespaces.capable() and cluster.backend.is_up():
+        cluster.backend.enter()
+    return cluster

@@ -21,6 +21,7 @@ from harness.cli.output import ConsoleProgress, out
 from harness.cli.system_packages import BUILD, JAVA, install
 from harness.common.atomic_files import write_aside
 from harness.common.errors import Exit, RackspanError, usage_error
+from harness.common.own_files import has_signature, not_ours
 from harness.common.paths import output_root, project_root
 from harness.common.progress import Progress
 from harness.common.subprocesses import ANALYSIS, Finished, run
@@ -104,6 +105,8 @@ def report(
     if gate:
         check_gates(gate)
     frame = None if into is None else frame_of(into)
+    if into:
+        _require_only_counts(counts_of(into), into)
     progress = ConsoleProgress()
     if from_counts:
         made = recompute(from_counts, to or output_root() / "build" / "recomputed", progress, gate)
@@ -116,7 +119,7 @@ def report(
         made = analyse(chosen, to or output_root() / "build" / "report", progress, gate)
     if into and frame:
         tables = made.page.with_name(TABLES).read_text(encoding="utf-8")
-        write_aside(into, frame[0] + re.sub("^## ", "### ", tables, flags=re.MULTILINE) + frame[1])
+        write_aside(into.resolve(), frame[0] + re.sub("^## ", "### ", tables, flags=re.MULTILINE) + frame[1])
         _put_counts(made.page.with_name(COUNTS), counts_of(into), into)
     for line in (*made.outcomes, str(made.page)):
         out.print(line, markup=False)
@@ -157,6 +160,16 @@ def counts_of(document: Path) -> Path:
     if document.name == TABLES and document.absolute().parent.parent.name == COUNTS:
         return document.absolute().parent
     return document.parent / COUNTS / document.stem
+
+
+def _require_only_counts(folder: Path, document: Path) -> None:
+    """Raises RackspanError (exit code 2) if the folder has a file that is neither the document nor part of counts."""
+    index = folder / "counts.json"
+    listed = index.read_text(encoding="utf-8") if has_signature(index, r'"version": \d+,\s*"program"') else ""
+    for file in [folder, *folder.rglob("*")]:
+        is_own = bool(listed) if file == index else json.dumps(str(file.relative_to(folder))) in listed
+        if file.is_symlink() or (file.is_file() and not is_own and not file.samefile(document)):
+            raise not_ours(file, "--into")
 
 
 def _put_counts(counts: Path, to: Path, document: Path) -> None:

@@ -14,6 +14,7 @@ from harness.cli.network_rights import acquire_network_rights
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import JAVA, NETWORKS, install
 from harness.common.errors import Exit, usage_error
+from harness.common.own_files import require_own
 from harness.common.paths import output_root
 from harness.spec.cluster_spec import parse
 from harness.spec.rackspan_level import at_level
@@ -107,7 +108,9 @@ def soak(
     ] = None,
 ) -> None:
     """Run cycles of load and faults, read every replica after each cycle, and check for lost acknowledged records."""
+    from harness.soak.checker_process import LOG_SIGNATURE
     from harness.soak.parts import joined, keep  # here: every command would wait for these imports
+    from harness.soak.results import SIGNATURES
     from harness.soak.run import run_soak
     from harness.soak.schedule import kinds_of
 
@@ -127,6 +130,7 @@ def soak(
     data |= {"links": {"default": link}} if link else {}
     spec = parse({**data, "backend": backend, "heap": HEAP, "metrics": False})
     kinds = kinds_of(faults, BACKENDS[spec.backend].capabilities)
+    require_own(place, SIGNATURES | LOG_SIGNATURE)
     report.check_folder(place, "check")
     progress = ConsoleProgress()
     install([JAVA, *([NETWORKS] if backend == "netns" else [])], progress)

@@ -13,7 +13,7 @@ from harness.cli.status import show
 from harness.cli.system_packages import JAVA, NETWORKS, install
 from harness.cluster import monitoring
 from harness.cluster.kafka_cluster import KafkaCluster
-from harness.cluster.lifecycle import AlreadyUp
+from harness.cluster.lifecycle import AlreadyUp, differences
 from harness.cluster.waits import READY_SECONDS
 from harness.common.errors import Exit, usage_error
 from harness.common.validation import read_yaml
@@ -132,8 +132,18 @@ def up(
     try:
         cluster = KafkaCluster.up(spec, seconds=wait, progress=progress)
     except AlreadyUp:
+        existing = KafkaCluster.open(spec.name)
+        asked = {*options, *(["broker"] if settings else []), *(["links"] if links else [])}
+        unmet = [key for key in differences(spec, existing.state.spec) if file or key in asked]
+        unmet += ["monitoring"] if monitored and not (existing.folder / "monitoring").exists() else []
+        if unmet:
+            raise usage_error(
+                f"cluster {spec.name!r} already exists with a different spec",
+                observed=f"it differs in {', '.join(unmet)}",
+                do=f"remove it with `rackspan down {spec.name}`, or choose another --name",
+            ) from None
+        status = existing.status()
         err.print(f"cluster {spec.name!r} already exists:")
-        status = KafkaCluster.open(spec.name).status()
         show(status)
         raise typer.Exit(Exit.OK if status.health == "healthy" else Exit.FAILED) from None
     for key, value in defaults.items():  # a new cluster has some of its own, which win over server.properties

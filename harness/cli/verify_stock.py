@@ -12,13 +12,14 @@ from harness.cli.options import FormatOption
 from harness.cli.output import ConsoleProgress, Format, data, err, out, table
 from harness.cli.system_packages import BUILD, install
 from harness.common.errors import Exit, RackspanError, usage_error
+from harness.common.own_files import require_own
 from harness.common.paths import locked, project_root
 from harness.distribution.build import build
 from harness.distribution.locate import find
 from harness.spec.rackspan_level import formatted_level
 from harness.upstream_tests.classes import JarClasses, artifacts, matching, selection
 from harness.upstream_tests.start_level import start_level_jar
-from harness.upstream_tests.tables import COLUMNS, Row, Table
+from harness.upstream_tests.tables import COLUMNS, SIGNATURES, Row, Table
 from harness.upstream_tests.variants import Variant
 from harness.upstream_tests.verify import batches, verify
 
@@ -97,10 +98,11 @@ def verify_stock(
     form: FormatOption = Format.TABLE,
 ) -> None:
     """Run Kafka's own tests on stock and patched jars. Fails if a test passes only on stock."""
+    store = (store or project_root() / "build" / "upstream").absolute()
+    require_own(to or store, SIGNATURES)
     progress = ConsoleProgress()
     install(BUILD, progress)
     build(progress)
-    store = (store or project_root() / "build" / "upstream").absolute()
     ours = find(patched)
     usual = formatted_level({}, ours.patches)
     level = usual if level is None else level
@@ -116,13 +118,13 @@ def verify_stock(
     skipped = {n: why for n in jars.tests if (why := chosen.reason_to_skip(n))}
     names = [n for n in jars.tests if n not in skipped]
     if classes:
-        names = matching(names, classes)
-        if not names:
+        if unknown := [pattern for pattern in classes if not matching(names, [pattern])]:
             raise usage_error(
                 "test class not found",
-                observed=f"nothing matches {' '.join(classes)} among {len(jars.tests)} classes",
+                observed=f"nothing matches {' '.join(unknown)} among {len(jars.tests)} classes",
                 do="pass a class, such as PartitionTest, or a pattern, such as 'kafka.cluster.*'",
             )
+        names = matching(names, classes)
     elif tier is Tier.QUICK:
         names = matching(names, chosen.quick)
     front = None

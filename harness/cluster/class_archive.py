@@ -17,8 +17,9 @@ from pathlib import Path
 
 from harness.backends.base import end_processes
 from harness.backends.local import MARKER, LocalBackend, LocalHost
+from harness.cluster import log4j
 from harness.cluster.cluster_view import view
-from harness.cluster.jvm_options import NO_JMX
+from harness.cluster.jvm_options import NO_JMX, option_variables
 from harness.cluster.storage import random_id
 from harness.common.errors import RackspanError
 from harness.common.jvm_flags import QUICK
@@ -103,7 +104,8 @@ def _run_once(distribution: Distribution, host: LocalHost, archive: Path, update
     env = {"KAFKA_HEAP_OPTS": "-Xmx384m", "KAFKA_OPTS": "", "LOG_DIR": f"{host.root}/logs", MARKER: host.root}
     env |= {"KAFKA_JVM_PERFORMANCE_OPTS": " ".join(QUICK), "KAFKA_JMX_OPTS": NO_JMX, "EXTRA_ARGS": "-name kafkaServer"}
     host.run([distribution.script("kafka-storage.sh"), "format", "-t", random_id(), "-c", properties], env=env)
-    env["KAFKA_JVM_PERFORMANCE_OPTS"] += f" -XX:ArchiveClassesAtExit={archive}"
+    env |= option_variables([*QUICK, f"-XX:ArchiveClassesAtExit={archive}"])
+    env["KAFKA_LOG4J_OPTS"] = log4j.option(distribution)
     start = [distribution.script("kafka-server-start.sh"), properties]
     process = host.start(start, pid_file=f"{host.root}/pid", output=console, env=env)
     do = "no action is needed; nodes start more slowly without an archive"

@@ -3,22 +3,52 @@
 from __future__ import annotations
 
 import contextlib
+import re
+import shutil
 from pathlib import Path
 
+from harness.common.own_files import has_signature
 from harness.common.paths import clusters_folder, locked
 from harness.spec import cluster_state
+from harness.spec.cluster_spec import NAME
+
+_MARKER = ".rackspan-cluster"
 
 
 def names() -> list[str]:
     """Names of all clusters of this state home."""
-    folder = clusters_folder()
-    return sorted(p.name for p in folder.iterdir() if (p / cluster_state.FILE).exists()) if folder.is_dir() else []
+    return [name for name in remains() if (clusters_folder() / name / cluster_state.FILE).exists()]
 
 
 def remains() -> list[str]:
     """Names of all clusters, and of folders whose state file is missing or unreadable."""
     folder = clusters_folder()
-    return sorted(p.name for p in folder.iterdir() if p.is_dir()) if folder.is_dir() else []
+    return sorted(p.name for p in folder.iterdir() if is_own(p)) if folder.is_dir() else []
+
+
+def create(folder: Path) -> None:
+    """Creates the folder of a cluster, and marks it as Rackspan's."""
+    folder.mkdir(parents=True)
+    (folder / _MARKER).touch()
+
+
+def is_own(folder: Path) -> bool:
+    """True for a folder that Rackspan made for a cluster, or an empty one. Earlier releases wrote no marker."""
+    if not folder.is_dir() or not re.fullmatch(NAME, folder.name):
+        return False
+    has_state = has_signature(folder / cluster_state.FILE, r'"block": ?\d+,\s*"cluster_id"')
+    return has_state or (folder / _MARKER).exists() or not any(folder.iterdir())
+
+
+def delete(folder: Path) -> None:
+    """Deletes the folder of a cluster. The marker goes last, so that an interrupted deletion can be repeated."""
+    (folder / _MARKER).touch()
+    for entry in sorted(folder.iterdir(), key=lambda entry: entry.name == _MARKER):
+        if entry.is_dir() and not entry.is_symlink():
+            shutil.rmtree(entry)
+        else:
+            entry.unlink()
+    folder.rmdir()
 
 
 def alone(name: str) -> contextlib.AbstractContextManager[None]:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import shlex
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal
 
@@ -43,19 +45,18 @@ class JvmOptions:
         if self.agent is not None:
             jar, rules = self.agent
             agent = f"-javaagent:{jar}={node.address}:{node.metrics_port}:{rules}"
-        return {
+        # Tests read only the current log files, so these must not roll by size.
+        return option_variables(self.flags(), [agent, "-Dkafka.logs.file.size=1024GB"]) | {
             "KAFKA_HEAP_OPTS": f"-Xms{node.heap} -Xmx{node.heap}",
-            "KAFKA_JVM_PERFORMANCE_OPTS": " ".join(self.flags()),
             "KAFKA_JMX_OPTS": NO_JMX,
-            # Tests read only the current log files, so these must not roll by size.
-            "KAFKA_OPTS": f"{agent} -Dkafka.logs.file.size=1024GB".strip(),
             "EXTRA_ARGS": "-name kafkaServer",  # no log of garbage collections
             "LOG_DIR": logs_dir,
         }
 
     def tool_environment(self, logs_dir: str) -> dict[str, str]:
         """Environment of Kafka's short-lived tools: always quick."""
-        flags = JvmOptions("quick", self.archive).flags()
+        # Callers read a tool's output, to which JDK_JAVA_OPTIONS would add a line.
+        flags = JvmOptions("quick", None if _has_space(self.archive or "") else self.archive).flags()
         return {
             "KAFKA_HEAP_OPTS": "-Xmx256m",
             "KAFKA_JVM_PERFORMANCE_OPTS": " ".join(flags),
@@ -63,6 +64,23 @@ class JvmOptions:
             "KAFKA_OPTS": "",
             "LOG_DIR": logs_dir,
         }
+
+
+def option_variables(performance: Sequence[str], others: Sequence[str] = ()) -> dict[str, str]:
+    """The variables that pass options through Kafka's scripts to the JVM.
+
+    The scripts split their variables at spaces. An option with a space goes to the Java launcher, which reads quotes.
+    """
+    variables = {
+        name: " ".join(option for option in options if option and not _has_space(option))
+        for name, options in (("KAFKA_JVM_PERFORMANCE_OPTS", performance), ("KAFKA_OPTS", others))
+    }
+    quoted = shlex.join(filter(_has_space, [*performance, *others]))
+    return variables | {"JDK_JAVA_OPTIONS": quoted} if quoted else variables
+
+
+def _has_space(option: str) -> bool:
+    return any(map(str.isspace, option))
 
 
 def agent_of(distribution: Distribution, placed: Distribution) -> tuple[str, str] | None:

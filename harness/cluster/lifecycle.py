@@ -4,20 +4,20 @@ from __future__ import annotations
 
 import contextlib
 import re
-import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
 from harness.backends import BACKENDS
 from harness.backends.base import end_processes
 from harness.backends.local import LocalBackend
-from harness.cluster import node_operations, security, storage
+from harness.cluster import cluster_folders, node_operations, security, storage
 from harness.cluster.cluster_folders import alone, names
 from harness.cluster.dynamic_defaults import ensure_defaults
 from harness.cluster.members import Members
 from harness.cluster.node import KafkaNode, count_of
 from harness.common.errors import RackspanError, usage_error
 from harness.common.only_as_default import ONLY_AS_DEFAULT
+from harness.common.own_files import not_ours
 from harness.common.paths import BLOCKS, claim_block, clusters_folder, release_block
 from harness.common.progress import Progress
 from harness.distribution.known_settings import cluster_defaults, known_settings
@@ -61,7 +61,7 @@ def up(spec: ClusterSpec, seconds: float, progress: Progress, *, tied: bool) -> 
         distribution = find(spec.distribution)
         spec = _with_supported_quorum(spec)
         _check_settings(spec, distribution, progress)
-        folder.mkdir(parents=True)
+        cluster_folders.create(folder)
         block = _claim(folder, spec)
         state = cluster_state.State(
             spec=_anchored(spec), distribution=str(distribution.home), block=block, cluster_id=storage.random_id()
@@ -96,12 +96,18 @@ def down(members: Members, *, keep_data: bool = False) -> None:
             return
         members.reload()
         node_operations.stop(members, members.select("all"), node_operations.STOP_SECONDS)
-        members.backend.take_down()
+        members.backend.suspend()
         members.enter_phase("kept")
 
 
 def remove(name: str) -> bool:
-    """Ends and removes a cluster, or what is left of one; False if there was nothing."""
+    """Ends and removes a cluster, or what is left of one; False if there was nothing. Raises RackspanError."""
+    if not re.fullmatch(NAME, name):
+        raise usage_error(
+            f"{name!r} is not the name of a cluster",
+            observed=f"clusters: {', '.join(names()) or 'none'}",
+            do="pass a name that `rackspan ls` shows",
+        )
     folder = clusters_folder() / name
     with alone(name):
         if not folder.exists():
@@ -112,6 +118,12 @@ def remove(name: str) -> bool:
             state = None  # an unreadable state must not keep its processes alive
         _erase(folder, state)
     return True
+
+
+def differences(one: ClusterSpec, other: ClusterSpec) -> list[str]:
+    """The keys in which two specs differ."""
+    theirs = dict(_anchored(other))
+    return [key for key, value in _anchored(one) if value != theirs[key]]
 
 
 def _up_again(members: Members, spec: ClusterSpec, seconds: float, tied: bool) -> Members:
@@ -207,6 +219,8 @@ def _erased_if_interrupted(members: Members) -> Iterator[None]:
 
 def _erase(folder: Path, state: cluster_state.State | None) -> None:
     """Ends every process of the cluster and removes its folder; safe to repeat, needs no readable state."""
+    if folder.exists() and not cluster_folders.is_own(folder):
+        raise not_ours(folder, "RACKSPAN_HOME")
     if state is not None:
         state.phase = "ending"
         if folder.exists():
@@ -215,7 +229,7 @@ def _erase(folder: Path, state: cluster_state.State | None) -> None:
         kind.at(folder).take_down()
     end_processes(folder, LocalBackend())
     if folder.exists():
-        shutil.rmtree(folder)
+        cluster_folders.delete(folder)
     if state is not None:
         release_block(folder, state.block)
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from pathlib import Path
 
 import yaml
 
@@ -32,6 +33,10 @@ def debug_config(loggers: Sequence[str], path: str) -> str:
     return yaml.safe_dump({"Configuration": {"Appenders": {"File": file}, "Loggers": {"Logger": entries}}})
 
 
-def option(distribution: Distribution, extra: str) -> str:
-    """The JVM option that reads the distribution's configuration and the one at the path `extra` as one."""
-    return f"-Dlog4j2.configurationFile={distribution.home}/config/log4j2.yaml,{extra}"
+def option(distribution: Distribution, extra: str = "", name: str = "log4j2.yaml") -> str:
+    """The JVM option that reads a configuration of the distribution and the one at the path `extra` as one.
+
+    Kafka's scripts split options at spaces, so such a path becomes a URL.
+    """
+    files = filter(None, (f"{distribution.home}/config/{name}", extra))
+    return "-Dlog4j2.configurationFile=" + ",".join(Path(file).as_uri() if " " in file else file for file in files)

@@ -92,10 +92,10 @@ class KafkaNode:
             return process
         unset = [part for name in FOREIGN for part in ("-u", name)]
         env = self.marker | self.jvm().environment(self.node, self.logs_dir)
-        if self._debug:
-            env["KAFKA_OPTS"] = f"{env['KAFKA_OPTS']} {log4j.option(self.distribution, self._debug_config)}".strip()
+        logging = log4j.option(self.distribution, self._debug_config if self._debug else "")
+        script = self.distribution.script("kafka-server-start.sh")
         return self.host.start(
-            ["env", *unset, self.distribution.script("kafka-server-start.sh"), self.properties_file],
+            ["env", *unset, f"KAFKA_LOG4J_OPTS={logging}", script, self.properties_file],
             pid_file=self.pid_file,
             output=self.console_file,
             env=env,

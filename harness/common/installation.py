@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import re
 import shutil
 import tempfile
 from functools import cache
@@ -43,6 +44,14 @@ def source_root() -> Path:
             f"cannot create the build cache {target}", observed=str(e), do="set XDG_CACHE_HOME to a writable folder"
         ) from e
     return target
+
+
+def fitted(advice: str) -> str:
+    """Adapts the command and the document paths in a piece of advice, if this is an installed copy."""
+    if not is_installed():
+        return advice
+    advice = advice.replace("`./rackspan build`", "`rackspan build`")
+    return re.sub(r"(?<= )docs/(operations|reference|results)/", lambda found: f"{source_root()}/{found[0]}", advice)
 
 
 def user_folder(variable: str, default: str) -> Path:

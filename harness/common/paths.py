@@ -13,6 +13,7 @@ from pathlib import Path
 
 from harness.common import installation
 from harness.common.errors import RackspanError, environment_error
+from harness.common.own_files import not_ours
 
 BLOCKS = range(77, 127)
 RESERVING_PORT = 7719
@@ -57,6 +58,8 @@ def locked(path: Path, *, busy: str) -> Iterator[None]:
                 observed=f"process {f.read().strip() or 'unknown'} holds the lock",
                 do="wait for that process to finish",
             ) from None
+        if path.read_bytes().strip(b"0123456789"):
+            raise not_ours(path, "RACKSPAN_HOME or --store")
         f.truncate(0)
         f.write(str(os.getpid()))
         f.flush()

@@ -18,6 +18,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from harness.common.errors import Exit, RackspanError
+from harness.common.own_files import require_own
 from harness.common.paths import output_root
 from harness.common.process_tree import end_on_signals
 from harness.distribution.locate import find
@@ -32,6 +33,7 @@ def run(faults: Sequence[Fault], trials: int, partitions: int, out: Path) -> tup
 
     Raises RackspanError if the first trial fails.
     """
+    require_own(out, failover_table.SIGNATURES)
     results, errors = Results(conditions=_conditions(partitions), trials=[]), []
     for number in range(trials):
         for fault in faults:

@@ -14,9 +14,11 @@ from harness.benchmark.workload import Limits
 from harness.common import markdown
 from harness.common.atomic_files import write_aside
 from harness.common.errors import usage_error
+from harness.common.own_files import require_own
 from harness.experiments.failover_faults import FAULTS, OURS, STOCK, Fault
 
 TRIALS_FILE, REPORT_FILE = "trials.json", "report.md"
+SIGNATURES = {TRIALS_FILE: r'(?s)"conditions":.*"trials":', REPORT_FILE: r"harness\.experiments\.failover"}
 TRIALS_FOR_VERDICT = 6
 # Seconds after which a stall counts as endless. Stock Kafka may need 45 s to shrink an ISR.
 LIMIT_S = 75.0
@@ -53,6 +55,7 @@ class Results(BaseModel):
 
     def write(self, folder: Path) -> None:
         """Writes the trials and their report into the folder."""
+        require_own(folder, SIGNATURES)
         folder.mkdir(parents=True, exist_ok=True)
         write_aside(folder / TRIALS_FILE, self.model_dump_json(indent=1) + "\n")
         write_aside(folder / REPORT_FILE, report(self))

@@ -10,6 +10,7 @@ from typing import Any
 
 from harness.common.atomic_files import write_aside
 from harness.common.errors import RackspanError
+from harness.common.own_files import require_own
 
 
 def print_table(measure: Callable[[], tuple[Any, str]], file: Path | None) -> int:
@@ -17,6 +18,8 @@ def print_table(measure: Callable[[], tuple[Any, str]], file: Path | None) -> in
     as those of the command.
     """
     try:
+        if file:  # It may be empty, or JSON with the indentation that is written below.
+            require_own(file.parent, {file.name: r'\A(\Z|[\[{]\n [{"])'}, "--json")
         values, table = measure()
     except RackspanError as e:
         print(e, file=sys.stderr)

@@ -9,8 +9,12 @@ from types import TracebackType
 from typing import Any, Self
 
 from harness.common.errors import RackspanError
+from harness.common.own_files import require_own
 from harness.common.paths import project_root
 from harness.common.subprocesses import ANALYSIS
+
+# The log is empty, or has a verdict, an error or a message of Spark.
+LOG_SIGNATURE = {"check.log": r"(?m)\A\Z|^\[ *\d+\.\d s\] |^  (observed|seen): |spark_analysis|Spark's default log4j"}
 
 
 def checker_version() -> str:
@@ -32,6 +36,7 @@ class CheckerProcess:
         self._reported = out / "check.log"
 
     def __enter__(self) -> Self:
+        require_own(self._out, LOG_SIGNATURE)
         self._out.mkdir(parents=True, exist_ok=True)
         with self._reported.open("w", encoding="utf-8") as reported:
             self._process = subprocess.Popen(

@@ -12,8 +12,10 @@ from typing import Any
 from harness.common import markdown
 from harness.common.atomic_files import write_aside
 from harness.common.errors import Exit
+from harness.common.own_files import require_own
 from harness.soak.schedule import MINIMUMS, ScheduledFault
 
+SIGNATURES = {"soak.json": r'(?s)"cycles": .*"anomalies": ', "soak.md": r"\| longest silence"}
 _TOTALS = ("sent", "acknowledged", "refused", "unknown")
 
 
@@ -116,6 +118,7 @@ class Soak:
 
     def write(self, out: Path) -> None:
         """Writes soak.json and soak.md."""
+        require_own(out, SIGNATURES)
         write_aside(out / "soak.json", json.dumps(self.plain(), indent=1) + "\n")
         write_aside(out / "soak.md", f"{self.text()}\n")
 

@@ -36,14 +36,14 @@ HOURS = 2.0
 class Steps:
     """The commands that were run, with time and result, as JUnit's test cases."""
 
-    def __init__(self, results: Path) -> None:
+    def __init__(self, results: Path, title: str = "empty machine") -> None:
         self.results = results
-        self.suite = TestSuite("empty machine")
+        self.suite = TestSuite(title)
 
     @contextmanager
     def step(self, name: str) -> Iterator[Path]:
         """Gives the file for the step's output; a RackspanError in the block is the step's failure."""
-        case = TestCase(name, "empty_machine")
+        case = TestCase(name, self.suite.name.replace(" ", "_"))
         log = self.results / f"{re.sub('[^a-z0-9]+', '-', name.lower()).strip('-')[:80]}.log"
         print(f"{name} ...", flush=True)
         begin = time.monotonic()
@@ -62,7 +62,7 @@ class Steps:
 
     def write(self) -> None:
         """Writes what is known by now."""
-        found = JUnitXml("empty machine")
+        found = JUnitXml(self.suite.name)
         found.add_testsuite(self.suite)
         found.write(str(self.results / "junit.xml"))
 

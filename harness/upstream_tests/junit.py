@@ -19,9 +19,11 @@ from pathlib import Path
 
 from junitparser import Error, Failure, JUnitXml
 
+from harness.distribution.jdk import runtime_version
+
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 _OPTIONS = (
-    *("-Xmx2g", "-Xss4m", "-XX:+UseSerialGC", "-Djava.security.manager=allow"),
+    *("-Xmx2g", "-Xss4m", "-XX:+UseSerialGC"),
     "--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED",  # MiniKdc lets it read its file again
 )
 # Of classes that share a JVM each runs for seconds, most of which compiling would take. One alone may be long.
@@ -60,6 +62,7 @@ class JvmRun:
         command = [
             _java(),
             *_OPTIONS,
+            *_security_manager(),
             *(_BRIEF if len(classes) > 1 else ()),
             f"-Djava.io.tmpdir={folder / 'work' / 'tmp'}",
             *_names(folder / "hosts"),
@@ -179,6 +182,12 @@ def _bounded() -> None:
     libc = ctypes.CDLL(None)
     for capability in (_CAP_DAC_OVERRIDE, _CAP_DAC_READ_SEARCH):
         libc.prctl(_PR_CAPBSET_DROP, capability)  # refused to those who have no such power anyway
+
+
+def _security_manager() -> list[str]:
+    """Lets tests install a security manager. Starting at JDK 24, a JVM with this option does not start."""
+    home = Path(shutil.which(_java()) or "").resolve().parent.parent
+    return ["-Djava.security.manager=allow"] if (runtime_version(home) or 0) < 24 else []
 
 
 def _java() -> str:

@@ -16,6 +16,7 @@ from harness.common.markdown import table
 from harness.upstream_tests.comparison import ClassComparison
 from harness.upstream_tests.junit import FAILED, PASSED, ClassResult
 
+SIGNATURES = dict.fromkeys(("upstream.md", "upstream.json"), "tests pass on stock") | {"junit.xml": "upstream's tests"}
 COLUMNS = ("CLASS", "TESTS", "STOCK", "PATCHED", "SECONDS", "NOTE")
 
 

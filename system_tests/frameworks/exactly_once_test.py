@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+import shlex
 import urllib.request
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 
+from harness.cluster import log4j
 from harness.common.wait import Pending, pause, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.program_service import ProgramService
@@ -169,9 +171,9 @@ class Frameworks(RackTest):
             file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
             script, *arguments = command
             environment = kafka.running()[0].jvm().tool_environment(str(program.folder / "logs"))
-            environment["KAFKA_LOG4J_OPTS"] = f"-Dlog4j2.configurationFile={home}/config/connect-log4j2.yaml"
+            environment["KAFKA_LOG4J_OPTS"] = log4j.option(kafka.kafka.distribution, name="connect-log4j2.yaml")
             # Streams keeps its state there: in the machine's own folder it would find that of another test.
-            environment["KAFKA_OPTS"] = f"-Djava.io.tmpdir={program.folder}"
+            environment["JDK_JAVA_OPTIONS"] = shlex.quote(f"-Djava.io.tmpdir={program.folder}")
             program.run([kafka.kafka.distribution.script(script), *arguments, str(file)], environment)
             found[name] = program
         return found

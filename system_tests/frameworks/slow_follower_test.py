@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+import shlex
 import urllib.request
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from harness.cluster import log4j
 from harness.common.wait import Pending, WaitTimeout, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.program_service import ProgramService
@@ -208,8 +210,8 @@ class SlowFollower(RackTest):
         file = program.folder / f"{name}.properties"
         file.write_text("".join(f"{key}={value}\n" for key, value in settings.items()))
         environment = kafka.running()[0].jvm().tool_environment(str(program.folder / "logs"))
-        environment["KAFKA_LOG4J_OPTS"] = f"-Dlog4j2.configurationFile={distribution.home}/config/connect-log4j2.yaml"
-        environment["KAFKA_OPTS"] = f"-Djava.io.tmpdir={program.folder}"
+        environment["KAFKA_LOG4J_OPTS"] = log4j.option(distribution, name="connect-log4j2.yaml")
+        environment["JDK_JAVA_OPTIONS"] = shlex.quote(f"-Djava.io.tmpdir={program.folder}")
         program.run([distribution.script(command[0]), *command[1:], str(file)], environment)
         return program
 

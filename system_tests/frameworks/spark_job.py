@@ -10,6 +10,7 @@ patient one's target is printed. SIGTERM ends it all.
 from __future__ import annotations
 
 import argparse
+import os
 import signal
 import sys
 import time
@@ -37,6 +38,8 @@ def main() -> None:
     """Copies until SIGTERM."""
     signal.signal(signal.SIGTERM, _end)
     options = _options()
+    for name in ("SPARK_HOME", "SPARK_CONF_DIR"):  # The connector's jars fit only the installed PySpark.
+        os.environ.pop(name, None)
     builder = SparkSession.builder.master("local[2]").appName("copy")
     for name, value in SMALL.items():
         builder = builder.config(name, value)

@@ -171,6 +171,16 @@ def test_an_idle_connection_is_opened_again(file: Path, tmp_path: Path) -> None:
     assert host.run(["echo", "back"]) == "back\n" and host.connection.socket.exists()
 
 
+def test_kept_data_stays_on_the_machine(file: Path, tmp_path: Path) -> None:
+    made = backend(tmp_path / "cluster", file)
+    host = brought_up(made)
+    host.write(f"{host.root}/data", "records")
+    made.suspend()
+    assert host.read(f"{host.root}/data") == "records"
+    made.take_down()
+    assert host.read(f"{host.root}/data") == ""
+
+
 def test_a_cluster_with_an_unreachable_machine_is_not_removed(file: Path, tmp_path: Path) -> None:
     made = backend(tmp_path / "cluster", file)
     brought_up(made)

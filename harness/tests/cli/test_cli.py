@@ -6,6 +6,7 @@ import json
 import os
 import re
 import subprocess
+import tomllib
 from datetime import datetime
 from pathlib import Path
 
@@ -55,7 +56,8 @@ def test_a_cluster_is_named_by_argument_or_option_and_not_by_two_names(home: Pat
 def test_version_is_that_of_the_project_and_of_its_base(home: Path) -> None:
     printed = rackspan("--version", home=home)
     assert printed.returncode == 0
-    assert re.fullmatch(r"rackspan \d+\.\d+\.\d+, based on Apache Kafka \d+\.\d+\.\d+\n", printed.stdout)
+    base = tomllib.loads((project_root() / "kafka-patch/upstream.toml").read_text())
+    assert printed.stdout == "rackspan {version}-{build}, based on Apache Kafka {version}\n".format(**base)
     version = printed.stdout.split()[-1]
     assert re.search(rf'^version = "{version}"', (project_root() / "kafka-patch/upstream.toml").read_text(), re.M)
 

@@ -76,6 +76,8 @@ def test_up_of_an_existing_cluster_shows_its_status(cluster: KafkaCluster) -> No
     shown = rackspan("up", "--name", "shared", home=home_of(cluster))
     assert shown.returncode == 0
     assert "cluster 'shared' already exists:" in shown.stderr and "is healthy" in shown.stdout
+    other = rackspan("up", "--name", "shared", "--racks", "x:1,y:1", home=home_of(cluster))
+    assert other.returncode == 2 and "differs in racks" in other.stderr
     assert [n.look()[0] for n in cluster.select("all")] == before
 
 

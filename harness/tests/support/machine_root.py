@@ -21,7 +21,7 @@ INCLUDED = "git,ca-certificates"
 _APT = Path("/etc/apt")
 # How this machine reaches registries: files of the system, files of a home, and variables of the environment.
 _SYSTEM_FILES = ("/etc/apt", "/etc/pip.conf", "/etc/npmrc", "/usr/local/share/ca-certificates", "/etc/resolv.conf")
-_HOME_FILES = (
+HOME_FILES = (
     ".config/pip",
     ".pip",
     ".m2/settings.xml",
@@ -82,7 +82,7 @@ class MachineRoot:
         this process is interrupted.
         """
         home = "/root" if user == "root" else f"/home/{user}"
-        environment = _settings() | {"HOME": home, "USER": user, "PATH": _PATH, "LANG": "C.UTF-8"}
+        environment = registry_variables() | {"HOME": home, "USER": user, "PATH": _PATH, "LANG": "C.UTF-8"}
         become = [] if user == "root" else ["setpriv", f"--reuid={user}", f"--regid={user}", "--init-groups"]
         own = ["unshare", "--mount", "--propagation=private", "--pid", "--ipc", "--fork", "--kill-child"]
         begin = ["bash", "-c", _BEGIN, "bash", str(self.folder), place, *become]
@@ -149,7 +149,7 @@ def make_root(folder: Path, log: Path, seconds: float = 1200) -> MachineRoot:
     )  # debootstrap's: apt warns of what this machine's names too
     for name in _SYSTEM_FILES:
         _copy(Path(name), folder / name.lstrip("/"))
-    for value in map(Path, _settings().values()):
+    for value in map(Path, registry_variables().values()):
         if value.is_absolute() and not (folder / value.relative_to("/")).exists():
             _copy(value, folder / value.relative_to("/"))
     _copy_home(folder / "root")
@@ -183,13 +183,13 @@ def _sources(apt: Path) -> Iterator[tuple[str, list[str]]]:
                 yield found[1], [found[2]]
 
 
-def _settings() -> dict[str, str]:
+def registry_variables() -> dict[str, str]:
     """Variables of this process by which programs reach registries."""
     return {name: value for name, value in os.environ.items() if _VARIABLES.fullmatch(name)}
 
 
 def _copy_home(home: Path) -> None:
-    for name in _HOME_FILES:
+    for name in HOME_FILES:
         _copy(Path.home() / name, home / name)
 
 
