@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Iterator, Mapping, Sequence
 
 from harness.cluster.cluster_view import answers
@@ -110,7 +111,7 @@ def shut_down(kafka: KafkaCluster, seconds: float = 60.0) -> list[str]:
     except RackspanError as e:
         wrong.append(e.brief)
     for n in alive:
-        if n.host.shell(f"test -e {n.data_dir}/.kafka_cleanshutdown").code != 0:
+        if n.host.shell(f"test -e {shlex.quote(n.data_dir)}/.kafka_cleanshutdown").code != 0:
             wrong.append(f"{n.name} did not shut down cleanly")
     left = kafka.backend.leftovers(str(kafka.folder))
     if left:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Callable
 from typing import Any, TypeVar
 
@@ -110,7 +111,7 @@ def _remove_topics(kafka: KafkaCluster, topics: set[str]) -> None:
         if known:
             return Pending(f"topics {sorted(known)}")
         for n in kafka.select("brokers"):
-            folders = n.host.shell(f"ls {n.data_dir}").out.split()
+            folders = n.host.shell(f"ls {shlex.quote(n.data_dir)}").out.split()
             replicas = [f for f in folders if _REPLICA.fullmatch(f) and not f.startswith("__cluster_metadata-")]
             if replicas:
                 return Pending(f"{n.name} has {replicas}")

@@ -30,4 +30,6 @@ def segments(node: KafkaNode, log: str) -> list[bytes]:
 def longest_metadata_log(cluster: KafkaCluster) -> KafkaNode:
     """The controller with the longest metadata log: its last records may not be committed, all others are."""
     nodes = cluster.select("controllers")
-    return max(nodes, key=lambda n: int(n.host.shell(f"cat {n.data_dir}/{METADATA}/*.log | wc -c").out or 0))
+    return max(
+        nodes, key=lambda n: int(n.host.shell(f"cat {shlex.quote(n.data_dir)}/{METADATA}/*.log | wc -c").out or 0)
+    )

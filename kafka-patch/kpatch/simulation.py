@@ -28,7 +28,10 @@ def seeds(text: str) -> tuple[int, int]:
             "invalid seeds", f"{text!r} is neither FROM..TO nor COUNT", "Use a range such as -Pseeds=0..9999"
         )
     first, last = match.groups()
-    return (0, int(first) - 1) if last is None else (int(first), int(last))
+    low, high = (0, int(first) - 1) if last is None else (int(first), int(last))
+    if low > high:
+        raise KpatchError("invalid seeds", f"{text!r} selects no seed", "Use a range such as -Pseeds=0..9999")
+    return low, high
 
 
 def run(libs: Path, out: Path, seed_range: tuple[int, int], perils: str, rules: str) -> int:
