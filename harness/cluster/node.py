@@ -93,9 +93,11 @@ class KafkaNode:
         unset = [part for name in FOREIGN for part in ("-u", name)]
         env = self.marker | self.jvm().environment(self.node, self.logs_dir)
         logging = log4j.option(self.distribution, self._debug_config if self._debug else "")
+        # The scripts of Apache Kafka and of earlier releases break their default at a space.
+        chosen = [f"KAFKA_LOG4J_OPTS={logging}"] if self._debug or " " in str(self.distribution.home) else []
         script = self.distribution.script("kafka-server-start.sh")
         return self.host.start(
-            ["env", *unset, f"KAFKA_LOG4J_OPTS={logging}", script, self.properties_file],
+            ["env", *unset, *chosen, script, self.properties_file],
             pid_file=self.pid_file,
             output=self.console_file,
             env=env,

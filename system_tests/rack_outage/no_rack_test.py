@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import shlex
+
 from harness.cluster.node import KafkaNode
 from harness.common.wait import Pending, wait_for
 from harness.hosts.host import exports
@@ -77,6 +79,6 @@ class NoRack(RackTest):
 
 def run_to_its_end(node: KafkaNode) -> tuple[int, str]:
     """Exit code and output of a broker that is expected to end by itself."""
-    start = f"{node.distribution.script('kafka-server-start.sh')} {node.properties_file} 2>&1"
+    start = shlex.join([node.distribution.script("kafka-server-start.sh"), node.properties_file]) + " 2>&1"
     done = node.host.shell(exports(node.marker | node.jvm().environment(node.node, node.logs_dir)) + start, seconds=60)
     return done.code, done.out

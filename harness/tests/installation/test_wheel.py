@@ -44,6 +44,12 @@ def test_the_wheel_has_no_tests_and_nothing_that_was_built(wheel):
     assert [name for name in names if re.search(r"(^|/)(tests|build|work|__pycache__)/|\.jar$", name)] == []
 
 
+def test_the_wheel_has_the_version_of_the_release_and_the_pages_that_errors_name(wheel):
+    base = tomllib.loads((project_root() / "kafka-patch/upstream.toml").read_text())
+    assert wheel.name.startswith("rackspan-{version}.post{build}-".format(**base))
+    assert "harness/_project/docs/reference/input-files.md" in zipfile.ZipFile(wheel).namelist()
+
+
 def test_the_cached_copy_has_every_source_of_the_checkout(installed):
     before = installed.installed_files()
     done = installed.run("rackspan", "--version")

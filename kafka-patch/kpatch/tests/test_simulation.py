@@ -26,6 +26,12 @@ def test_other_seeds_are_refused_with_an_example(text: str) -> None:
         simulation.seeds(text)
 
 
+@pytest.mark.parametrize("text", ["0", "9..3"])
+def test_an_empty_range_of_seeds_is_refused(text: str) -> None:
+    with pytest.raises(KpatchError, match="no seed"):
+        simulation.seeds(text)
+
+
 def test_the_simulation_is_compiled_without_its_tests_and_started_with_its_arguments(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
