@@ -48,7 +48,7 @@ Subsystem sftp internal-sftp
 """
 
 # Files of the driver must not be visible by chance: neither its build, nor the data of nodes.
-START = """mount -t tmpfs tmpfs /var/tmp && mount -t tmpfs tmpfs {build} && mount -t tmpfs tmpfs /run && mkdir /run/sshd
+START = """mount -t tmpfs tmpfs {build} && mount -t tmpfs tmpfs /var/tmp && mount -t tmpfs tmpfs /run && mkdir /run/sshd
 mkdir -p /tmp/hsperfdata_root && mount -t tmpfs tmpfs /tmp/hsperfdata_root
 [ ! -e /root/.bashrc ] || mount --bind /dev/null /root/.bashrc
 exec {sshd} -D -e -f {folder}/config"""

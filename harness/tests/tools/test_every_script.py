@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -269,13 +270,13 @@ def test_connect_copies_a_file_to_a_topic_and_back(cluster: KafkaCluster, tmp_pa
 
 def test_trogdors_agent_answers(tmp_path: Path) -> None:
     """In a network of its own: an agent listens on all addresses."""
-    home, log = find("rackspan").home, tmp_path / "agent.log"
+    home, log = shlex.quote(str(find("rackspan").home)), tmp_path / "agent.log"
     agent = f"{home}/bin/trogdor.sh agent --agent.config {home}/config/trogdor.conf --node-name node0"
     ask = f"{home}/bin/trogdor.sh agent-client uptime --target 127.0.0.1:8888"
     wait = f"while [ $SECONDS -lt 120 ]; do {ask} >{tmp_path}/asked 2>&1 && exit 0; sleep 1; done; exit 1"
     # Machines may lack the command `ip`
     link = "net.link('set', index=net.link_lookup(ifname='lo')[0], state='up')"
-    up = f'{sys.executable} -c "from pyroute2 import IPRoute; net = IPRoute(); {link}"'
+    up = f'"{sys.executable}" -c "from pyroute2 import IPRoute; net = IPRoute(); {link}"'
     # Ends with all that it has started, the agent too
     inside = ["unshare", "--map-root-user", "--net", "--pid", "--fork", "--kill-child", "bash", "-c"]
     done = subprocess.run(

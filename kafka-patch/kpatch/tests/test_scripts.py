@@ -42,6 +42,12 @@ def test_a_script_works_through_a_link(tmp_path: Path) -> None:
     assert "AclCommand" in _run(tmp_path / "link.sh").stdout
 
 
+def test_the_logging_option_of_a_server_has_no_space(tmp_path: Path) -> None:
+    (folder := tmp_path / "100% mine").mkdir()
+    printed = _run(_files(folder) / "kafka-server-start.sh", "s").stdout
+    assert f"|-Dlog4j2.configurationFile={folder.as_uri()}/../config/log4j2.yaml|" in printed
+
+
 def test_a_server_takes_daemon_settings_and_extra_arguments(tmp_path: Path) -> None:
     start = _files(tmp_path) / "kafka-server-start.sh"
     logs = f"-Dlog4j2.configurationFile={tmp_path}/../config/log4j2.yaml"
