@@ -143,7 +143,10 @@ class Streams(RackTest):
     @needs_networks
     def test_a_throttled_producer_re_authenticates_over_tls(self) -> None:
         """The producer keeps five requests in flight through several sessions and throttles, without a retry."""
-        short_sessions = PATIENT | {"connections.max.reauth.ms": 15_000}
+        short_sessions = PATIENT | {
+            "connections.max.reauth.ms": 15_000,
+            "produce.read.ahead.non.idempotent.enable": True,
+        }
         with self.racks(self.distant(short_sessions, users=["writer"]), shared=False) as kafka:
             self.topics(kafka).create("orders", [[1, 2, 3]], **TWO_RACKS)
             kafka.tool("kafka-acls.sh", "--add", "--allow-principal", "User:writer", "--producer", "--topic", "orders")
@@ -167,7 +170,7 @@ class Streams(RackTest):
             read = self.read(kafka, "orders")
             expect.once_each([sent], read)
             assert [row["seq"] for row in read] == sorted(row["seq"] for row in read), "appended out of order"
-            assert kafka.metric(READ_AHEADS) >= len(sent)
+            assert kafka.metric(READ_AHEADS) > 0, "requests within the quota are read ahead"
 
 
 def offset_of(kafka: KafkaRacks, leader: int, sequence: int) -> int:

@@ -48,6 +48,7 @@ def test_each_distribution_knows_its_own_settings() -> None:
         "acks.all.scope",
         "min.insync.replicas.inconsistent.action",
         "produce.read.ahead.enable",
+        "produce.read.ahead.non.idempotent.enable",
         "replica.early.removal.enable",
         "replica.early.removal.lag.ms",
         "replica.fetch.stream.enable",

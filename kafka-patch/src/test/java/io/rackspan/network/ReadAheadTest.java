@@ -16,6 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,6 +106,18 @@ final class ReadAheadTest {
             server.expectNoRequest();
             assertEquals(List.of(), log.getMessages().stream().filter(line -> line.contains("send")).toList());
         }
+    }
+
+    @Test
+    void aClientThatClosesItsOutputGetsAllResponses() throws IOException {
+        sendProduces(1, 3);
+        client.closeOutput();
+        for (Request request : append(1, 3)) {
+            server.expectNoRequest();
+            server.respond(request);
+        }
+        expectResponses(1, 2, 3);
+        assertThrows(EOFException.class, client::receive);
     }
 
     @Test

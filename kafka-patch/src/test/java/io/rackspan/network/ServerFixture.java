@@ -131,6 +131,10 @@ final class ServerFixture implements AutoCloseable {
             socket.getOutputStream().write(new byte[] {0, 0, 0, 2, 0, 0});
         }
 
+        void closeOutput() throws IOException {
+            socket.shutdownOutput();
+        }
+
         /** The correlation id of the next response. */
         int receive() throws IOException {
             DataInputStream in = new DataInputStream(socket.getInputStream());

@@ -7,6 +7,7 @@ import org.apache.kafka.common.config.ConfigDef;
 public final class PipeliningConfigs {
 
     public static final String READ_AHEAD_ENABLE = "produce.read.ahead.enable";
+    public static final String READ_AHEAD_NON_IDEMPOTENT_ENABLE = "produce.read.ahead.non.idempotent.enable";
     public static final String FETCH_STREAM_ENABLE = "replica.fetch.stream.enable";
     public static final String FETCH_STREAM_MIN_RTT_MS = "replica.fetch.stream.min.rtt.ms";
 
@@ -15,8 +16,11 @@ public final class PipeliningConfigs {
 
     public static final ConfigDef CONFIG_DEF = new ConfigDef()
         .define(READ_AHEAD_ENABLE, ConfigDef.Type.BOOLEAN, true, ConfigDef.Importance.LOW,
-            "Whether the broker appends the next produce request of a connection while earlier requests wait for " +
+            "Whether the broker appends the next request of an idempotent producer while earlier requests wait for " +
             "replication. Appends and responses keep their order." + SCOPE)
+        .define(READ_AHEAD_NON_IDEMPOTENT_ENABLE, ConfigDef.Type.BOOLEAN, false, ConfigDef.Importance.LOW,
+            "Whether <code>" + READ_AHEAD_ENABLE + "</code> also covers producers without idempotence. After a " +
+            "leader change or a disconnection, their retries can then duplicate up to 32 requests instead of one.")
         .define(FETCH_STREAM_ENABLE, ConfigDef.Type.BOOLEAN, true, ConfigDef.Importance.LOW,
             "Whether a follower keeps several fetch requests waiting at a distant leader, so that new records are " +
             "sent at once. Both brokers must enable it, and <code>replica.fetch.min.bytes</code> must be 1." + SCOPE)

@@ -5,6 +5,7 @@ import kafka.network.RequestChannel;
 
 import org.apache.kafka.common.network.KafkaChannel;
 import org.apache.kafka.common.network.NetworkReceive;
+import org.apache.kafka.common.protocol.ApiKeys;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -151,6 +152,14 @@ final class Pipeline {
 
     boolean isEmpty() {
         return slots.isEmpty() && throttles == 0;
+    }
+
+    /**
+     * True if the responses are still sent after the client has closed its half of the connection, as in stock Kafka.
+     * The fetches of a stream can wait for long, and a follower never closes only one half.
+     */
+    boolean outlastsInput() {
+        return apiKey == ApiKeys.PRODUCE.id;
     }
 
     boolean holdsRequest() {

@@ -1,40 +1,131 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.network;
 
+import kafka.network.RequestChannel;
+import kafka.server.QuotaFactory.QuotaManagers;
+
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 
 import com.yammer.metrics.core.Meter;
 
+import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.RackRules;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 
-/** Decides after which produce requests the broker reads ahead, and counts them. */
+/**
+ * Decides after which produce requests the broker reads ahead, and counts them. After any other request, the
+ * connection waits for the response, as in stock Kafka.
+ */
 public final class ProduceReadAhead {
 
     public static final String RATE = "ProduceReadAheadsPerSec";
 
-    private final boolean enabled;
-    private final Meter rate;
+    private static final long SWEEP_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    public ProduceReadAhead(boolean enabled, KafkaMetricsGroup metrics) {
-        this.enabled = enabled;
+    private record Share(AppendWindow window, AppendWindow.Waiting waiting) { }
+
+    /** A request between its append and its response. */
+    public final class Appended {
+        private final List<Share> shares = new ArrayList<>();
+        private List<QuotaDeposit> deposits = List.of();
+        private boolean readsAhead;
+
+        private Appended() {
+        }
+
+        public boolean readsAhead() {
+            return readsAhead;
+        }
+
+        /** Call it once, just before Kafka charges the quotas for the response. */
+        public void complete(boolean acknowledged) {
+            long now = time.nanoseconds();
+            shares.forEach(share -> share.window().remove(share.waiting(), acknowledged, now));
+            deposits.forEach(deposit -> deposit.refund(time));
+        }
+    }
+
+    private final Predicate<String> isEnabled;
+    private final QuotaManagers quotas;
+    private final Time time;
+    private final Meter rate;
+    private final Map<TopicIdPartition, AppendWindow> windows = new ConcurrentHashMap<>();
+    private final AtomicLong lastSweepNanos = new AtomicLong();
+
+    /** Takes a look-up of the current value of a boolean broker setting. */
+    public ProduceReadAhead(Predicate<String> isEnabled, QuotaManagers quotas, Time time, KafkaMetricsGroup metrics) {
+        this.isEnabled = isEnabled;
+        this.quotas = quotas;
+        this.time = time;
         this.rate = metrics.newMeter(RATE, "requests", TimeUnit.SECONDS);
     }
 
-    /** True if a request that was just appended waits for followers, for a topic that requires more than one rack. */
-    public boolean follows(short acks, Iterable<TopicIdPartition> appended, RackRules rules) {
-        if (!enabled || acks >= 0 || rules == null || !RackspanVersion.hasPipelining(rules.level())) {
-            return false;
+    /** True if the level allows read-ahead. */
+    public static boolean isAvailable(RackRules rules) {
+        return rules != null && RackspanVersion.hasPipelining(rules.level());
+    }
+
+    /** True if a leader may have read ahead on this topic, so that every replica must keep its recent batches. */
+    public static boolean needsRecentBatches(RackRules rules, String topic) {
+        return isAvailable(rules) && (rules.minRacks(topic) > 1 || rules.degrade(topic) != null);
+    }
+
+    /**
+     * Decides about a request that was just appended and waits for followers.
+     *
+     * @param idempotent whether all its batches have a producer id; a retry duplicates any other unanswered batch
+     */
+    public Appended decide(RequestChannel.Request request, Iterable<TopicIdPartition> partitions, boolean idempotent,
+                           RackRules rules) {
+        Appended appended = new Appended();
+        if (!isEnabled.test(PipeliningConfigs.READ_AHEAD_ENABLE)) {
+            return appended;
         }
-        for (TopicIdPartition partition : appended) {
+        boolean fits = enqueue(appended.shares, request.sizeInBytes(), partitions, rules);
+        if (fits && (idempotent || isEnabled.test(PipeliningConfigs.READ_AHEAD_NON_IDEMPOTENT_ENABLE))) {
+            QuotaDeposit bytes = QuotaDeposit.chargeBytes(quotas.produce(), request, time);
+            QuotaDeposit handlerTime = QuotaDeposit.chargeHandlerTime(quotas.request(), request, time);
+            appended.deposits = List.of(bytes, handlerTime);
+            appended.readsAhead = !bytes.exceeds() && !handlerTime.exceeds();
+        }
+        if (appended.readsAhead) {
+            rate.mark();
+        }
+        return appended;
+    }
+
+    /** Returns whether every partition has room. Each counts the whole request, because they share their links. */
+    private boolean enqueue(List<Share> shares, int bytes, Iterable<TopicIdPartition> partitions, RackRules rules) {
+        long now = time.nanoseconds();
+        removeIdleWindows(now);
+        boolean fits = true;
+        for (TopicIdPartition partition : partitions) {
             if (rules.minRacks(partition.topic()) > 1) {
-                rate.mark();
-                return true;
+                AppendWindow window = windows.computeIfAbsent(partition, key -> new AppendWindow());
+                AppendWindow.Waiting waiting = window.add(bytes, now);
+                shares.add(new Share(window, waiting));
+                fits &= waiting.fits();
+            } else {
+                fits = false; // The replicas of this topic keep only Kafka's producer state.
             }
         }
-        return false;
+        return fits && !shares.isEmpty();
+    }
+
+    private void removeIdleWindows(long now) {
+        long last = lastSweepNanos.get();
+        if (Math.abs(now - last) > SWEEP_NANOS && lastSweepNanos.compareAndSet(last, now)) {
+            windows.values().removeIf(AppendWindow::pollIdle);
+        }
     }
 }

@@ -52,6 +52,7 @@ public final class ReadAhead {
                      Consumer<RequestChannel.Response> updateMetrics, Consumer<String> close) {
         this.network = new Network(selector, send, updateMetrics, close);
         this.time = time;
+        selector.deferEndOfInput(id -> pipelines.containsKey(id) && pipelines.get(id).outlastsInput());
     }
 
     /** The requests to process now: held ones whose turn has come, and the received ones that need not be held. */

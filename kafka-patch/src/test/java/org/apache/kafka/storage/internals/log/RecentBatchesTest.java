@@ -2,6 +2,9 @@
 package org.apache.kafka.storage.internals.log;
 
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.server.util.MockTime;
 
 import org.junit.jupiter.api.Test;
@@ -9,8 +12,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 import java.io.File;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,7 +24,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 final class RecentBatchesTest {
 
     private static final int BATCHES = 7;
-    private static final int EXPIRATION_MS = 60_000;
+    private static final int EXPIRATION_MS = 3_600_000;
     private static final long IDEMPOTENT = 1;
     private static final long TRANSACTIONAL = 2;
 
@@ -55,26 +60,31 @@ final class RecentBatchesTest {
         return manager;
     }
 
+    /** The batches of one or two records whose retry is recognized. */
     private static List<String> batches(ProducerStateManager manager, long producer) {
-        return manager.lastEntry(producer).orElseThrow().batchMetadata().stream()
+        ProducerStateEntry state = manager.lastEntry(producer).orElseThrow();
+        return IntStream.range(0, 60)
+            .mapToObj(n -> MemoryRecords.withIdempotentRecords(Compression.NONE, producer, state.producerEpoch(), n / 2,
+                Collections.nCopies(1 + n % 2, new SimpleRecord(new byte[0])).toArray(SimpleRecord[]::new)))
+            .flatMap(retry -> state.findDuplicateBatch(retry.firstBatch()).stream())
             .map(batch -> batch.firstSeq() + "-" + batch.lastSeq() + " at " + batch.firstOffset()).toList();
     }
 
     @Test
     void allRecentBatchesAndTheOpenTransactionSurvive() throws IOException {
-        config.keepRecentBatches();
+        config.keepRecentBatches("t"::equals);
         ProducerStateManager before = written();
         before.takeSnapshot();
+        var expected = List.of(batches(before, IDEMPOTENT), batches(before, TRANSACTIONAL));
         ProducerStateManager after = reloaded();
         assertEquals(BATCHES, batches(after, IDEMPOTENT).size());
-        assertEquals(batches(before, IDEMPOTENT), batches(after, IDEMPOTENT));
-        assertEquals(batches(before, TRANSACTIONAL), batches(after, TRANSACTIONAL));
+        assertEquals(expected, List.of(batches(after, IDEMPOTENT), batches(after, TRANSACTIONAL)));
         assertEquals(OptionalLong.of(2), after.firstUndecidedOffset());
     }
 
     @Test
     void aFollowerKeepsTwentyBatchesOfOneFetchResponse() throws IOException {
-        config.keepRecentBatches();
+        config.keepRecentBatches("t"::equals);
         ProducerStateManager manager = manager();
         ProducerAppendInfo append = manager.prepareUpdate(IDEMPOTENT, AppendOrigin.REPLICATION);
         for (int batch = 0; batch < 23; batch++) {
@@ -87,14 +97,36 @@ final class RecentBatchesTest {
     }
 
     @Test
+    void aNewEpochEndsTheHistory() throws IOException {
+        config.keepRecentBatches("t"::equals);
+        ProducerStateManager manager = written();
+        ProducerAppendInfo append = manager.prepareUpdate(IDEMPOTENT, AppendOrigin.CLIENT);
+        append.appendDataBatch((short) 1, 0, 1, time.milliseconds(), new LogOffsetMetadata(28), 29, false);
+        manager.update(append);
+        assertEquals(List.of("0-1 at 28"), batches(manager, IDEMPOTENT));
+    }
+
+    @Test
+    void aLoweredMinimumKeepsTheBatchesWhileRetriesAreExpected() throws IOException {
+        config.keepRecentBatches("t"::equals);
+        ProducerStateManager manager = written();
+        config.keepRecentBatches(topic -> false);
+        manager.takeSnapshot();
+        assertEquals(BATCHES, batches(reloaded(), IDEMPOTENT).size());
+        time.sleep(RecentBatches.RETRY_MS);
+        assertEquals(1, batches(reloaded(), IDEMPOTENT).size());
+    }
+
+    @Test
     void withoutReadAheadFiveBatchesAreKept() throws IOException {
+        config.keepRecentBatches("another"::equals);
         assertEquals(5, batches(written(), IDEMPOTENT).size());
     }
 
     @Test
     void raisingTheLevelKeepsMoreBatchesOfAKnownProducer() throws IOException {
         ProducerStateManager manager = written();
-        config.keepRecentBatches();
+        config.keepRecentBatches("t"::equals);
         ProducerAppendInfo append = manager.prepareUpdate(IDEMPOTENT, AppendOrigin.CLIENT);
         append.appendDataBatch((short) 0, 14, 14, time.milliseconds(), new LogOffsetMetadata(28), 28, false);
         manager.update(append);
@@ -108,7 +140,7 @@ final class RecentBatchesTest {
 
     @Test
     void aBrokerThatDoesNotMergeEntriesEndsWithTheLastBatch() throws IOException {
-        config.keepRecentBatches();
+        config.keepRecentBatches("t"::equals);
         List<ProducerStateEntry> entries =
             ProducerStateManager.readSnapshot(written().takeSnapshot(false).orElseThrow());
         ProducerStateManager stock = manager();
