@@ -87,7 +87,7 @@ def main(argv: list[str] | None = None) -> int:
             help="YAML file of gates; exits with 1 if a gate is missed",
         )
     if isinstance(sys.stdout, io.TextIOWrapper) and sys.stdout.encoding.lower() != "utf-8":
-        sys.stdout.reconfigure(errors="replace")
+        sys.stdout.reconfigure(errors="backslashreplace")
     try:
         return _run(parser.parse_args(argv))
     except AnalysisError as e:
