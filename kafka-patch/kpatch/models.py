@@ -26,7 +26,7 @@ _COUNTS = ("Crashes", "PowerCuts", "Fencings", "Moves", "Reassignments", "LevelC
 # The keys of a check that only one of the top-level modules reads.
 _MODULE_KEYS = {
     "ElectableSet": {"placements", "live", *_COUNTS},
-    "Recovery": {"minimums", "losses", "unclean", "late_metadata"},
+    "Recovery": {"minimums", "losses", "unclean", "late_metadata", "cleanup"},
     "FetchStream": set(),
 }
 
@@ -58,6 +58,7 @@ class Check:
     losses: int = 0
     unclean: bool = False
     late_metadata: bool = True
+    cleanup: bool = False
 
 
 @dataclass(frozen=True)
@@ -120,6 +121,7 @@ def _check(entry: Mapping[str, object], file: str) -> Check:
         losses=int(str(entry.get("losses", 0))),
         unclean=bool(entry.get("unclean", False)),
         late_metadata=bool(entry.get("late_metadata", True)),
+        cleanup=bool(entry.get("cleanup", False)),
     )
     if unknown_rules := sorted(set(made.knocked) - rules()):
         raise KpatchError(
@@ -178,6 +180,7 @@ def config(check: Check) -> str:
         values |= {"Minimums": f"{{{', '.join(map(str, check.minimums))}}}", "Losses": check.losses}
         values["UncleanElections"] = str(check.unclean).upper()
         values["LateMetadata"] = str(check.late_metadata).upper()
+        values["Cleanup"] = str(check.cleanup).upper()
     else:
         values |= {"MinReplicas": 2, "MinRacks": 2, **check.counts}
         values["Proposals"] = '"useful"' if check.live else '"any"'

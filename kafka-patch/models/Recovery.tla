@@ -12,6 +12,7 @@
      covers every sequence of changes, and leaders that learn of a change late or end a degrade early.
    - A deposed leader keeps working until its successor takes over. An AlterPartition request and its response are one
      step, and a replica joins the ISR or E with the leader's whole log. ElectableSet.tla covers requests in flight.
+   - A deleted record stays in the sequence, and its offset is in `missing`. Reports describe only later offsets.
    - The leader epoch rises only when a leader is elected. *)
 EXTENDS Naturals, Sequences, FiniteSets, TLC
 
@@ -24,6 +25,7 @@ CONSTANTS
     Epochs,           \* highest leader epoch
     Losses,           \* number of racks that may lose data
     UncleanElections, \* whether unclean elections happen
+    Cleanup,          \* whether retention, DeleteRecords and compaction remove records
     LateMetadata,     \* whether leaders learn of elections and fenced replicas late; otherwise `view` is unused
     Knocked           \* names of the rules that are switched off
 
@@ -32,14 +34,20 @@ VARIABLES
     log,    \* broker -> log
     view,   \* the metadata as known to the broker that acts as leader, or NoView
     acked,  \* number of racks promised -> the longest log acknowledged with that promise, while the promise applies
-    lost    \* the brokers of the racks that have lost data, or were absent in an unclean election
-vars == <<c, log, view, acked, lost>>
+    lost,   \* the brokers of the racks that have lost data, or were absent in an unclean election
+    missing, \* broker -> the offsets of its log that hold no record
+    deleted \* the <<offset, epoch>> of the records that some replica has deleted on purpose
+vars == <<c, log, view, acked, lost, missing, deleted>>
 
 On(rule) == rule \notin Knocked
 RacksOf(s) == {RackOf[r] : r \in s}
 Span(s) == Cardinality(RacksOf(s))
 IsPrefix(a, b) == Len(a) <= Len(b) /\ a = SubSeq(b, 1, Len(a))
 LastEpoch(a) == IF a = <<>> THEN 0 ELSE a[Len(a)]
+
+LogStart(r) == CHOOSE i \in missing[r] \cup {0} : \A j \in missing[r] : j <= i
+Emptied(r) == log[r] # <<>> /\ LogStart(r) = Len(log[r])
+Needed(a) == {i \in DOMAIN a : <<i, a[i]>> \notin deleted}
 
 NoReport == <<0>>
 \* `gone` are the replicas that know that this leader was deposed, and no longer fetch from it.
@@ -59,6 +67,8 @@ Init ==
     /\ view = Remembered(c)
     /\ acked = [promise \in Minimums |-> <<>>]
     /\ lost = {}
+    /\ missing = [r \in Replicas |-> {}]
+    /\ deleted = {}
 
 ---------------------------------------------------------------------------
 \* The controller
@@ -93,18 +103,18 @@ Fence(r) ==
     /\ \E minimum \in Minimums :
           Commit([c EXCEPT !.isr = @ \ {r}, !.leader = IF @ = r THEN None ELSE @,
                            !.elr = IF @ = {} /\ Span(c.isr \ {r}) >= minimum THEN {} ELSE @ \cup {r}])
-    /\ UNCHANGED <<log, view, acked, lost>>
+    /\ UNCHANGED <<log, view, acked, lost, missing, deleted>>
 
 \* A candidate returns from a network partition or a clean shutdown.
 ElectCandidate ==
     /\ c.leader = None /\ \E r \in Candidates(c) : Commit(Elect(c, r))
-    /\ UNCHANGED <<log, view, acked, lost>>
+    /\ UNCHANGED <<log, view, acked, lost, missing, deleted>>
 
 \* A change of the minimum leaves the partition metadata as it is. Apache Kafka clears the ELR.
 ChangeMinimum ==
     /\ Cardinality(Minimums) > 1 /\ ~On("a change keeps the ELR")
     /\ Commit([c EXCEPT !.elr = {}])
-    /\ UNCHANGED <<log, view, acked, lost>>
+    /\ UNCHANGED <<log, view, acked, lost, missing, deleted>>
 
 Lose(racks) ==
     /\ lost' = lost \cup {r \in Replicas : RackOf[r] \in racks} /\ Span(lost') <= Losses
@@ -125,12 +135,25 @@ Register(r, proof) ==
                         !.outdated[r] = IF On("report of this broker epoch") \/ c.leader # None THEN @ ELSE log[r]])
     /\ view' = ViewAfterReading({r})
 
-RestartAfterCrash(r) == Register(r, TRUE) /\ UNCHANGED <<log, acked, lost>>
+RestartAfterCrash(r) == Register(r, TRUE) /\ UNCHANGED <<log, acked, lost, missing, deleted>>
 
-\* A power loss takes a tail of any length. A replaced disk takes the whole log.
+\* A power loss takes any records, and the broker cuts its log at the first hole. A replaced disk takes all of them.
 RestartAfterDataLoss(r) ==
     /\ Lose({RackOf[r]}) /\ Register(r, FALSE)
-    /\ \E kept \in 0..Len(log[r]) : log' = [log EXCEPT ![r] = SubSeq(@, 1, kept)]
+    /\ \E kept \in 0..Len(log[r]) :
+          \/ log' = [log EXCEPT ![r] = SubSeq(@, 1, kept)] /\ missing' = [missing EXCEPT ![r] = @ \cap 1..kept]
+          \/ /\ ~On("a hole ends the log") /\ kept + 1 < Len(log[r])
+             /\ missing' = [missing EXCEPT ![r] = @ \cup {kept + 1}] /\ UNCHANGED log
+    /\ UNCHANGED deleted
+
+\* Retention and DeleteRecords remove the first record, and compaction any but the last. It must be committed.
+Delete(r) ==
+    /\ Cleanup
+    /\ \E i \in DOMAIN log[r] \ missing[r] :
+          /\ i < Len(log[r]) \/ 1..(i - 1) \subseteq missing[r]
+          /\ \E promise \in Minimums : IsPrefix(SubSeq(log[r], 1, i), acked[promise])
+          /\ missing' = [missing EXCEPT ![r] = @ \cup {i}] /\ deleted' = deleted \cup {<<i, log[r][i]>>}
+    /\ UNCHANGED <<c, log, view, acked, lost>>
 
 ---------------------------------------------------------------------------
 \* Log comparison
@@ -143,20 +166,40 @@ Rank(r) == IF r \in Holders(c) THEN Len(c.departures) + 1
            ELSE CHOOSE i \in DOMAIN c.departures : r \in c.departures[i].who
 DepartureEpoch(r) == IF r \in Holders(c) THEN Epochs + 1 ELSE c.departures[Rank(r)].epoch
 
+End(r) == Len(Report(r))
+ReportedEpoch(r) == IF Emptied(r) THEN 0 ELSE LastEpoch(Report(r))
+Hidden(p, y) == End(p) > 0 /\ (Emptied(p) \/ LogStart(y) >= End(p))
+MayBePrefix(p, y) == IsPrefix(Report(p), Report(y)) \/ (End(p) <= End(y) /\ Hidden(p, y))
+
+\* Deletions hide whether y continues a log that is provably complete.
+Unchecked(y, compared) ==
+    LET proven == c.intact \cup Holders(c)
+    IN On("deleted offsets prove nothing") /\ y \notin proven /\ \E p \in compared \cap proven : Hidden(p, y)
+
+\* An emptied log outranks the shorter logs of the epochs that it has seen.
+Expired(y, compared) ==
+    \E p \in compared :
+        /\ Emptied(p)
+        /\ IF On("deleted offsets prove nothing") THEN End(y) < End(p) /\ ReportedEpoch(y) <= DepartureEpoch(p)
+           ELSE End(y) <= End(p) /\ ~Emptied(y)
+
 \* A leader commits records of older epochs without writing in its own, so a higher last epoch does not prove that a
 \* log is complete (figure 8 of the Raft paper).
 Abandoned(y, compared) ==
     On("abandoned logs") /\ \E p \in compared :
         /\ Rank(p) > Rank(y)
-        /\ On("a prefix abandons nothing") => ~IsPrefix(Report(p), Report(y))
-        /\ LastEpoch(Report(y)) < DepartureEpoch(p)
+        /\ On("a prefix abandons nothing") => ~MayBePrefix(p, y)
+        /\ ReportedEpoch(y) < DepartureEpoch(p)
 
-AtLeast(a, b) == LastEpoch(a) > LastEpoch(b) \/ (LastEpoch(a) = LastEpoch(b) /\ Len(a) >= Len(b))
+AtLeast(a, b) == ReportedEpoch(a) > ReportedEpoch(b) \/ (ReportedEpoch(a) = ReportedEpoch(b) /\ End(a) >= End(b))
 
 \* The replicas whose log equals the best of the compared logs.
 Best(compared) ==
-    LET kept == {Report(r) : r \in {y \in compared : ~Abandoned(y, compared)}}
-    IN {r \in compared : Report(r) \in kept /\ \A other \in kept : AtLeast(Report(r), other)}
+    LET checked == {y \in compared : ~Unchecked(y, compared)}
+        current == IF Cleanup THEN {y \in checked : ~Expired(y, checked)} ELSE compared
+        kept == {y \in current : ~Abandoned(y, current)}
+        best == CHOOSE y \in kept : \A other \in kept : AtLeast(y, other)
+    IN IF kept = {} THEN {} ELSE {r \in compared : AtLeast(r, best) /\ AtLeast(best, r)}
 
 \* The replicas that the controller may elect without an operator, when `reported` have reported.
 Winners(reported) ==
@@ -170,7 +213,7 @@ ElectByLog(winners, reported, elr) ==
     /\ \E r \in winners \ Holders(c) :
           Commit(Elect([c EXCEPT !.isr = {}, !.elr = elr, !.e = {}, !.unclean = {}], r))
     /\ view' = ViewAfterReading(reported)
-    /\ UNCHANGED log
+    /\ UNCHANGED <<log, missing, deleted>>
 
 Recover ==
     /\ c.leader = None /\ c.epoch < Epochs
@@ -191,19 +234,25 @@ Known == IF LateMetadata \/ c.leader = None THEN view ELSE ViewOf(c)
 Leader == Known.leader
 Followers == Replicas \ Known.gone
 
-Learn == c.leader # None /\ view' = Remembered(c) /\ UNCHANGED <<c, log, acked, lost>>
+Learn == c.leader # None /\ view' = Remembered(c) /\ UNCHANGED <<c, log, acked, lost, missing, deleted>>
 
 Write ==
     /\ Known # NoView /\ Len(log[Leader]) < Records
     /\ log' = [log EXCEPT ![Leader] = Append(@, Known.epoch)]
-    /\ UNCHANGED <<c, view, acked, lost>>
+    /\ UNCHANGED <<c, view, acked, lost, missing, deleted>>
 
 \* A follower truncates to the leader's log, or copies the next record.
 Fetch(f) ==
     /\ Known # NoView /\ f \in Followers /\ log[f] # log[Leader]
-    /\ log' = [log EXCEPT ![f] = IF IsPrefix(@, log[Leader]) THEN SubSeq(log[Leader], 1, Len(@) + 1)
-                                 ELSE SubSeq(@, 1, Len(@) - 1)]
-    /\ UNCHANGED <<c, view, acked, lost>>
+    /\ LET end == Len(log[f])
+       IN IF IsPrefix(log[f], log[Leader])
+          THEN /\ log' = [log EXCEPT ![f] = SubSeq(log[Leader], 1, end + 1)]
+               /\ missing' = [missing EXCEPT ![f] = @ \cup (missing[Leader] \cap {end + 1})]
+          \* An emptied log has no epoch that would show a divergence.
+          ELSE IF Emptied(f) /\ end <= Len(log[Leader]) /\ ~On("an emptied follower starts again")
+          THEN log' = [log EXCEPT ![f] = SubSeq(log[Leader], 1, end)] /\ UNCHANGED missing
+          ELSE log' = [log EXCEPT ![f] = SubSeq(@, 1, end - 1)] /\ missing' = [missing EXCEPT ![f] = @ \ {end}]
+    /\ UNCHANGED <<c, view, acked, lost, deleted>>
 
 Unblocked == Known # NoView /\ (On("the leader waits for an empty ELR") => ~Known.hasElr)
 
@@ -213,9 +262,10 @@ Acknowledge(quorum, promise) ==
     /\ \A r \in quorum : IsPrefix(log[r], log[Leader])
     /\ \E shortest \in quorum :
           /\ \A r \in quorum : Len(log[r]) >= Len(log[shortest])
-          /\ Len(log[shortest]) > Len(acked[promise])
+          /\ \/ Len(log[shortest]) > Len(acked[promise])
+             \/ Needed(acked[promise]) = {} /\ Needed(log[shortest]) # {}
           /\ acked' = [acked EXCEPT ![promise] = log[shortest]]
-    /\ UNCHANGED <<c, log, view, lost>>
+    /\ UNCHANGED <<c, log, view, lost, missing, deleted>>
 
 \* While there is an E only its clean members are holders, so they must span the promised racks themselves.
 AcknowledgeByIsr(promise) ==
@@ -234,7 +284,7 @@ Alter(isr, e, unclean) ==
           Commit([c EXCEPT !.isr = isr, !.e = e, !.unclean = unclean,
                            !.elr = IF Span(isr) >= minimum THEN {} ELSE (@ \cup c.isr) \ isr])
     /\ view' = Remembered(c')
-    /\ UNCHANGED <<log, acked, lost>>
+    /\ UNCHANGED <<log, acked, lost, missing, deleted>>
 
 AlterIsr ==
     /\ IsCurrent
@@ -253,16 +303,17 @@ AlterE ==
 Next ==
     \/ Learn \/ Write \/ AlterIsr \/ AlterE \/ ChangeMinimum \/ ElectCandidate \/ Recover \/ ElectUnclean
     \/ \E promise \in Minimums : AcknowledgeByIsr(promise) \/ AcknowledgeByE(promise)
-    \/ \E r \in Replicas : Fetch(r) \/ Fence(r) \/ RestartAfterCrash(r) \/ RestartAfterDataLoss(r)
+    \/ \E r \in Replicas : Fetch(r) \/ Fence(r) \/ RestartAfterCrash(r) \/ RestartAfterDataLoss(r) \/ Delete(r)
 
 Spec == Init /\ [][Next]_vars
 
 \* The leader, and every replica that may be elected next, has each acknowledged record as long as fewer racks have lost
-\* data than the record was promised.
+\* data than the record was promised, or until it is deleted.
 PromiseKept ==
     LET electable == IF c.leader # None THEN {c.leader} \cup Candidates(c)
                      ELSE Candidates(c) \cup UNION {Winners(reported) : reported \in SUBSET Replicas}
-    IN \A promise \in Minimums : acked[promise] # <<>> => \A r \in electable : IsPrefix(acked[promise], log[r])
+    IN \A promise \in Minimums : \A i \in Needed(acked[promise]) : \A r \in electable :
+           i \notin missing[r] /\ IsPrefix(SubSeq(acked[promise], 1, i), log[r])
 
 \* When all replicas are up and have reported, a leader can be elected, however much data was lost.
 ElectsWhenAllReported == c.leader = None => Candidates(c) # {} \/ Winners(Replicas) # {}

@@ -89,6 +89,54 @@ final class LogRecoveryTest extends RecoveringTopic {
         assertEquals(1, controller.leader());
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anEmptiedLogLosesToShorterLogsOfALaterEpoch(boolean areDisksIntact) throws Exception {
+        createTopic(2);
+        controller.fence(1);
+        Epoch later = new Epoch(controller.partition().leaderEpoch, 10);
+        controller.fence(3, 2);
+        for (int broker = 1; broker <= 3; broker++) {
+            if (areDisksIntact) {
+                returnAfterCrash(broker);
+            } else {
+                returnAfterPowerCut(broker);
+            }
+        }
+        report(1, 1000, new Epoch(0, 1000));
+        report(2, 500, new Epoch(0, 0), later);
+        report(3, 400, new Epoch(0, 0), later);
+        assertEquals(2, controller.leader());
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {900, 1000})
+    void aProvenLogBeatsAStaleOneThatStartsBehindIt(long staleStart) throws Exception {
+        loseAll();
+        returnAfterCrash(3);
+        returnAfterCrash(1);
+        report(3, 1000, new Epoch(0, staleStart));
+        report(1, 10);
+        assertEquals(1, controller.leader());
+    }
+
+    @Test
+    void anInternalTopicComparesLogsOnceAnotherTopicRequiresRacks() throws Exception {
+        controller.topicName = "__transaction_state";
+        controller.createTopic(List.of(1, 2, 3), Map.of(REPLICAS, "2"));
+        assertEquals("", controller.creationRefusal("orders", List.of(1, 2, 3), Map.of(RACKS, "2")));
+        TestUtils.waitForCondition(() -> controller.partition().recovery.pinned(), "The topic was not pinned");
+        controller.fence(3, 2, 1);
+        returnAfterPowerCut(2);
+        returnAfterPowerCut(1);
+        report(1, 0);
+        report(2, 100);
+        assertEquals(NOBODY, controller.leader());
+        returnAfterPowerCut(3);
+        report(3, 90);
+        assertEquals(2, controller.leader());
+    }
+
     @Test
     void aReplicaThatProvesThatItLostNothingNeedsNoOtherReport() throws Exception {
         loseAll();

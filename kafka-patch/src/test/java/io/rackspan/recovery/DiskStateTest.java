@@ -52,6 +52,16 @@ final class DiskStateTest {
     }
 
     @Test
+    void theProofContinuesAfterChown() throws Exception {
+        Path properties = root.resolve("one/meta.properties");
+        Object changed = Files.getAttribute(properties, "unix:ctime");
+        while (changed.equals(Files.getAttribute(properties, "unix:ctime"))) {
+            Files.setOwner(properties, Files.getOwner(properties));
+        }
+        assertEquals(10, start(20));
+    }
+
+    @Test
     void aRebootEndsIt() throws IOException {
         Files.writeString(bootId, "second\n");
         assertProofStartsAnew();

@@ -50,6 +50,9 @@ final class Actions {
             case STALL -> target(replica) == null ? null : new Stalling(world, target(replica)).stall(broker.id, choice);
             case WATCH -> watch(choice);
             case CHECK_ISR -> checkIsr(replica);
+            case RETENTION -> Cleanup.deleteStart(replica, choice);
+            case DELETE_RECORDS -> Cleanup.deleteStart(target(replica), choice);
+            case COMPACT -> Cleanup.compact(replica, choice);
             case FLUSH -> flush(replica);
             case PREFERRED -> ifChanged(() -> world.controller.electPreferredLeader(set.index), "preferred leader election");
             case BALANCE -> ifChanged(world.controller::balanceLeaders, "leaders are balanced");

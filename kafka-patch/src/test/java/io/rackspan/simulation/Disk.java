@@ -11,6 +11,7 @@ import org.objenesis.instantiator.ObjectInstantiator;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 
 /** What of one replica outlives its broker's process: records, leader epochs, the checkpoint of the high watermark. */
@@ -19,9 +20,19 @@ final class Disk {
     /** A record: the number it was produced with, and the leader epoch in which it was appended. */
     record Entry(int record, int epoch) {
 
+        /** An offset whose record was deleted, here or before this replica could fetch it. */
+        static final Entry DELETED = new Entry(-1, -1);
+
+        /** An offset whose record a power cut took from the middle of the log. */
+        static final Entry HOLE = new Entry(-2, -1);
+
+        boolean exists() {
+            return record >= 0;
+        }
+
         @Override
         public String toString() {
-            return record + "@" + epoch;
+            return exists() ? record + "@" + epoch : equals(HOLE) ? "hole" : "-";
         }
     }
 
@@ -52,8 +63,12 @@ final class Disk {
         }
     }
 
+    /** The bit of a step's choice with which later records survive. */
+    private static final int LEAVES_HOLE = 1 << 10;
+
     private final EpochFile epochs = EpochFile.NEW.newInstance();
     final List<Entry> entries = new ArrayList<>();
+    int start = 0;
     int flushed = 0;
     long checkpoint = 0;
 
@@ -76,17 +91,59 @@ final class Disk {
         flushed = entries.size();
     }
 
-    /** The power fails: of what was not flushed, only some is left. */
-    void tear(int choice) {
-        int lost = entries.size() - flushed;
-        int left = flushed + (lost == 0 ? 0 : choice % (lost + 1));
-        entries.subList(left, entries.size()).clear();
+    /** The power fails and takes a tail or a middle part of what was not flushed. Returns true if it took anything. */
+    boolean tear(int choice) {
+        int end = entries.contains(Entry.HOLE) ? entries.indexOf(Entry.HOLE) : entries.size();
+        int left = flushed + (end <= flushed ? 0 : choice % (end - flushed + 1));
+        if (left + 1 < end && (choice & LEAVES_HOLE) != 0)
+            entries.set(left, Entry.HOLE);
+        else
+            truncate(left);
+        return left < end;
+    }
+
+    /** A process that starts trusts nothing behind a hole. */
+    void cutAtHole() {
+        if (entries.contains(Entry.HOLE))
+            truncate(entries.indexOf(Entry.HOLE));
+    }
+
+    /** The log then ends with a record or at its start. */
+    void truncate(int end) {
+        entries.subList(end, entries.size()).clear();
+        start = Math.min(start, end);
+        while (entries.size() > start && !entries.get(entries.size() - 1).exists())
+            entries.remove(entries.size() - 1);
+        flushed = Math.min(flushed, entries.size());
+    }
+
+    /** Deletes the records from one offset to before another, which may lie beyond the end. */
+    void delete(int from, int to) {
+        skipTo(to);
+        Collections.fill(entries.subList(from, to), Entry.DELETED);
+        flushed = Math.max(flushed, to);
+    }
+
+    void skipTo(long offset) {
+        while (entries.size() < offset)
+            entries.add(Entry.DELETED);
+    }
+
+    /** True if both logs end at the same offset, and differ only where one of them has no record. */
+    boolean matches(Disk other) {
+        if (entries.size() != other.entries.size())
+            return false;
+        for (int offset = 0; offset < entries.size(); offset++)
+            if (entries.get(offset).exists() && other.entries.get(offset).exists() && !entries.get(offset).equals(other.entries.get(offset)))
+                return false;
+        return true;
     }
 
     /** The replica is deleted. */
     void wipe() {
         entries.clear();
         epochs.entries = List.of();
+        start = 0;
         flushed = 0;
         checkpoint = 0;
     }

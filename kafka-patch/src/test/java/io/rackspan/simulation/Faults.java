@@ -71,9 +71,7 @@ final class Faults {
 
     private static void tear(Broker broker, int choice) {
         for (HostedReplica replica : broker.replicas) {
-            int before = replica.disk.entries.size();
-            replica.disk.tear(choice);
-            replica.set.budget.crashed(broker.id, replica.disk.entries.size() < before);
+            replica.set.budget.crashed(broker.id, replica.disk.tear(choice));
         }
     }
 

@@ -219,12 +219,15 @@ final class FetchStream {
         }
     }
 
-    /** The follower's log has no gap, and it gets only records that the leader of its epoch has at those offsets. */
+    /** The follower skips no record, and gets only records that the leader of its epoch has at those offsets. */
     private void checkRecords(FetchResponseData.PartitionData data) {
         long next = position.offset();
         boolean leads = log.leadsIn(position.data(world, 1));
         for (RecordBatch batch : FetchResponse.recordsOrFail(data).batches()) {
-            if (batch.baseOffset() != next || leads && !leader.disk.has(next, (int) batch.maxTimestamp())) {
+            while (next < batch.baseOffset() && log.hasSkipped(next)) {
+                next++;
+            }
+            if (batch.baseOffset() != next || leads && !leader.keeps(next, (int) batch.maxTimestamp())) {
                 throw new Violation(Violation.Kind.DIVERGED, "broker " + follower.id + " appends record " +
                     batch.maxTimestamp() + " of offset " + batch.baseOffset() + " at " + next + ", and broker " +
                     leader.id + " has " + leader.disk.entries);

@@ -23,15 +23,15 @@ import java.util.Optional;
 final class Fetcher {
 
     /** @param records the greatest number of records to be returned */
-    record Request(int follower, long brokerEpoch, int leader, int leaderEpoch, long offset, Optional<Integer> lastEpoch, int records) {
+    record Request(int follower, long brokerEpoch, int leader, int leaderEpoch, long offset, long logStart, Optional<Integer> lastEpoch, int records) {
 
         FetchRequest.PartitionData data(World world, int bytesPerRecord) {
-            return new FetchRequest.PartitionData(world.controller.topicId(), offset, 0, records * bytesPerRecord, Optional.of(leaderEpoch), lastEpoch);
+            return new FetchRequest.PartitionData(world.controller.topicId(), offset, logStart, records * bytesPerRecord, Optional.of(leaderEpoch), lastEpoch);
         }
     }
 
     /** @param outOfRange the leader's log end, if it could not find where the logs differ; else -1 */
-    private record Answer(LogReadInfo read, long outOfRange) { }
+    private record Answer(LogReadInfo read, long outOfRange, long logStart) { }
 
     static final int ALL = 1 << 16;
 
@@ -167,15 +167,17 @@ final class Fetcher {
 
     private Request request(int choice) {
         Optional<Integer> lastEpoch = world.isBroken(Rule.TRUNCATION) ? Optional.empty() : replica.partition().memory().latestEpoch();
-        return new Request(replica.id, replica.broker.epoch(), leader, leaderEpoch, offset, lastEpoch, choice % 3 == 0 ? 1 + (choice >> 4) % 3 : ALL);
+        long logStart = world.isBroken(Rule.EMPTIED_FOLLOWER) ? 0 : replica.disk.start;
+        return new Request(replica.id, replica.broker.epoch(), leader, leaderEpoch, offset, logStart, lastEpoch, choice % 3 == 0 ? 1 + (choice >> 4) % 3 : ALL);
     }
 
     /** The leader's part; null if it refuses. */
     private Answer answer(Request request) {
         try {
-            return new Answer(read(request, true), -1);
+            return new Answer(read(request, true), -1, -1);
         } catch (OffsetOutOfRangeException e) {
-            return new Answer(null, replica.set.on(request.leader).partition().memory().logEndOffset());
+            MemoryLog log = replica.set.on(request.leader).partition().memory();
+            return new Answer(null, log.logEndOffset(), log.logStartOffset());
         } catch (ApiException e) {
             return null;
         }
@@ -193,7 +195,7 @@ final class Fetcher {
         Optional<Integer> currentEpoch = world.isBroken(Rule.FETCH_LEADER_EPOCH) ? Optional.empty() : Optional.of(request.leaderEpoch);
         LogReadInfo read = ElectableKnockout.proposing(world, partition, request.follower, () -> partition.fetchRecords(
             new FetchParams(request.follower, brokerEpoch, 0, 0, ALL, FetchIsolation.LOG_END, Optional.empty()),
-            new FetchRequest.PartitionData(world.controller.topicId(), request.offset, 0, request.records, currentEpoch, request.lastEpoch),
+            new FetchRequest.PartitionData(world.controller.topicId(), request.offset, request.logStart, request.records, currentEpoch, request.lastEpoch),
             world.time.milliseconds(), request.records, true, acknowledge));
         from.writes.moveHighWatermark();
         if (world.isBroken(Rule.QUORUM_MEMBERS) || world.isBroken(Rule.QUORUM_PROPOSED) || world.isBroken(Rule.QUORUM_EMPTYING))
@@ -206,12 +208,14 @@ final class Fetcher {
             return;
         if (answer.read == null) {
             MemoryLog log = replica.partition().memory();
+            if (answer.logStart > log.logEndOffset())
+                log.startAt(answer.logStart);
             truncate(log, Math.min(answer.outOfRange, log.logEndOffset()));
             return;
         }
         var data = new FetchResponseData.PartitionData().setRecords(answer.read.fetchedData().records).setHighWatermark(answer.read.highWatermark());
         answer.read.divergingEpoch().ifPresent(data::setDivergingEpoch);
-        process(data);
+        process(data.setLogStartOffset(answer.read.logStartOffset()));
     }
 
     /** Truncates or appends, as a response without an error says. */
@@ -223,6 +227,7 @@ final class Fetcher {
             if (data.records().sizeInBytes() > 0)
                 replica.partition().appendRecordsToFollowerOrFutureReplica((MemoryRecords) data.records(), false, leaderEpoch);
             log.maybeUpdateHighWatermark(data.highWatermark());
+            log.startAt(Math.min(data.logStartOffset(), log.highWatermark()));
             offset = log.logEndOffset();
         }
         replica.set.guarantee.holds(replica);

@@ -79,6 +79,8 @@ final class Guarantee {
     void holds(HostedReplica replica) {
         Broker broker = replica.broker;
         for (Disk.Entry entry : replica.disk.entries) {
+            if (!entry.exists())
+                continue;
             while (holders.size() <= entry.record()) {
                 holders.add(new BitSet());
                 storedIn.add(new HashSet<>());
@@ -261,7 +263,7 @@ final class Guarantee {
         degraded.removeIf(one -> !one.isKept && !leader.disk.has(one.offset, one.record));
         Ledger ledger = set.registration().ledger;
         for (Degraded one : degraded)
-            if (!leader.disk.has(one.offset, one.record) &&
+            if (!leader.keeps(one.offset, one.record) &&
                     ledger.ranges().stream().noneMatch(range -> one.isIn(range) && (range.isTruncated() || range.isReached())))
                 violated(Violation.Kind.NOT_MARKED_TRUNCATED, "record " + one.record + " at offset " + one.offset + " is lost, ledger " + ledger);
     }
@@ -279,7 +281,8 @@ final class Guarantee {
             set.promises.committed(leader, mark[id], now, terms.min(markTerms[id]));
             if (degrade(leader.broker.image()) == null && degrade(leader.broker.cache().currentImage()) == null)
                 for (long offset = mark[id]; offset < now; offset++)
-                    isCommitted.set(leader.disk.entries.get((int) offset).record());
+                    if (leader.disk.entries.get((int) offset).exists())
+                        isCommitted.set(leader.disk.entries.get((int) offset).record());
         }
         markProcess[id] = leader.broker.process();
         markEpoch[id] = leader.partition().getLeaderEpoch();

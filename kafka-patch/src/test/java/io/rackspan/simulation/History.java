@@ -40,6 +40,8 @@ record History(Setup setup, List<Step> steps) {
         List<Step> steps = new ArrayList<>(known == null ? swarm.first() : swarm.possible(known));
         while (steps.size() < length)
             steps.addAll(swarm.next());
+        if (perils.contains(Peril.CLEANUP) && random.nextInt(3) == 0)
+            steps = Cleanup.mixedInto(steps, random, setup);
         return new History(setup, List.copyOf(steps.subList(0, length)));
     }
 }

@@ -44,6 +44,11 @@ final class HostedReplica {
         return partition;
     }
 
+    /** True if it has the record, or need not have it because some replica has deleted it on purpose. */
+    boolean keeps(long offset, int record) {
+        return disk.has(offset, record) || set.promises.isDeleted(record);
+    }
+
     boolean leads() {
         return partition != null && partition.isLeader();
     }
@@ -102,6 +107,9 @@ final class HostedReplica {
 
     private void open() {
         if (partition == null) {
+            if (!world.isBroken(Rule.HOLES_CUT)) {
+                disk.cutAtHole();
+            }
             partition = new SimulatedPartition(world, this, this::checkWaiting);
         }
         if (world.isBroken(Rule.STALE_METADATA)) {

@@ -57,7 +57,7 @@ final class MemoryLog extends UnifiedLog {
         log.disk = disk;
         log.id = topicId;
         log.settings = settings;
-        log.mark = metadata(0);
+        log.mark = metadata(disk.start);
         log.epochs = disk.loadEpochs(partition);
         log.moveEnd();
         return log;
@@ -99,8 +99,9 @@ final class MemoryLog extends UnifiedLog {
     public LogAppendInfo appendAsFollower(MemoryRecords records, int leaderEpoch) {
         long first = end.messageOffset;
         for (RecordBatch batch : records.batches()) {
-            if (batch.baseOffset() != disk.entries.size())
+            if (batch.baseOffset() < disk.entries.size())
                 throw new IllegalStateException("offset " + batch.baseOffset() + " cannot follow " + disk.entries.size() + " records");
+            disk.skipTo(batch.baseOffset());
             append((int) batch.maxTimestamp(), batch.partitionLeaderEpoch());
         }
         moveEnd();
@@ -110,15 +111,19 @@ final class MemoryLog extends UnifiedLog {
     /** Returns up to maxLength records, one being a byte long here. */
     @Override
     public FetchDataInfo read(long startOffset, int maxLength, FetchIsolation isolation, boolean minOneMessage) {
-        if (startOffset > end.messageOffset)
+        if (startOffset > end.messageOffset || startOffset < disk.start)
             throw new org.apache.kafka.common.errors.OffsetOutOfRangeException("offset " + startOffset + " of " + end.messageOffset);
         int from = (int) startOffset;
-        int to = (int) Math.min(end.messageOffset, startOffset + maxLength);
+        while (from < end.messageOffset && !disk.entries.get(from).exists())
+            from++;
+        int to = (int) Math.min(end.messageOffset, (long) from + maxLength);
         if (from == to)
             return new FetchDataInfo(metadata(startOffset), MemoryRecords.EMPTY);
         ByteBuffer buffer = ByteBuffer.allocate((to - from) * 80);
         for (int offset = from; offset < to; offset++) {
             Disk.Entry entry = disk.entries.get(offset);
+            if (!entry.exists())
+                continue;
             MemoryRecords records = records(entry.record());
             for (MutableRecordBatch batch : records.batches()) {
                 batch.setLastOffset(offset);
@@ -136,18 +141,31 @@ final class MemoryLog extends UnifiedLog {
             epochs.truncateFromEndAsyncFlush(end.messageOffset);
             return false;
         }
-        disk.entries.subList((int) targetOffset, disk.entries.size()).clear();
-        disk.flushed = Math.min(disk.flushed, disk.entries.size());
-        epochs.truncateFromEndAsyncFlush(targetOffset);
+        disk.truncate((int) targetOffset);
+        epochs.truncateFromEndAsyncFlush(disk.entries.size());
         moveEnd();
-        if (mark.messageOffset > targetOffset)
+        if (mark.messageOffset > end.messageOffset)
             mark = end;
         return true;
     }
 
+    /** Moves the log start forward. Beyond the log end, the log starts anew without epochs. */
+    void startAt(long offset) {
+        if (offset <= disk.start)
+            return;
+        if (offset > end.messageOffset)
+            epochs.clearAndFlush();
+        else
+            epochs.truncateFromStartAsyncFlush(offset);
+        disk.delete(0, (int) offset);
+        disk.start = (int) offset;
+        moveEnd();
+        updateHighWatermark(mark);
+    }
+
     @Override
     public long updateHighWatermark(LogOffsetMetadata proposed) {
-        mark = proposed.messageOffset < 0 ? metadata(0) : proposed.messageOffset >= end.messageOffset ? end : proposed;
+        mark = proposed.messageOffset < disk.start ? metadata(disk.start) : proposed.messageOffset >= end.messageOffset ? end : proposed;
         return mark.messageOffset;
     }
 
@@ -224,7 +242,7 @@ final class MemoryLog extends UnifiedLog {
 
     @Override
     public long logStartOffset() {
-        return 0;
+        return disk.start;
     }
 
     @Override

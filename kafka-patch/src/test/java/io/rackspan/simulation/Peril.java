@@ -33,7 +33,10 @@ enum Peril {
     /** Another controller takes over, from a snapshot. */
     FAILOVER,
     /** An operator requests an unclean election. */
-    UNCLEAN_ELECTION;
+    UNCLEAN_ELECTION,
+
+    /** Retention, DeleteRecords and compaction. {@link Cleanup} adds their steps to a third of the histories. */
+    CLEANUP;
 
     /** What a cluster survives: all of them. */
     static final Set<Peril> SURVIVED = EnumSet.allOf(Peril.class);

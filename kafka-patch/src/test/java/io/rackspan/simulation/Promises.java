@@ -4,6 +4,7 @@ package io.rackspan.simulation;
 import io.rackspan.simulation.FaultBudget.Terms;
 
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,7 @@ final class Promises {
     private final ReplicaSet set;
     private final Map<Integer, Entry> entries = new HashMap<>();
     private final List<Entry> promised = new ArrayList<>();
+    private final BitSet deleted = new BitSet();
     /** Leaders of lower epochs were deposed by an unclean election, and promise nothing any more. */
     private int uncleanEpoch = 0;
     private int made = 0;
@@ -59,6 +61,18 @@ final class Promises {
         entries.put(record, new Entry(record, offset, set.budget.open()));
     }
 
+    /** A replica has deleted a record by retention, DeleteRecords or compaction. */
+    void deleted(Disk.Entry stored) {
+        if (stored.exists()) {
+            deleted.set(stored.record());
+            promised.remove(entries.get(stored.record()));
+        }
+    }
+
+    boolean isDeleted(int record) {
+        return deleted.get(record);
+    }
+
     boolean isDeposed(HostedReplica leader) {
         return leader.partition().getLeaderEpoch() < uncleanEpoch;
     }
@@ -67,7 +81,7 @@ final class Promises {
     void committed(HostedReplica leader, long from, long to, Terms terms) {
         for (long offset = from; offset < to && !isDeposed(leader); offset++) {
             Entry entry = entries.get(leader.disk.entries.get((int) offset).record());
-            if (entry.terms == null) {
+            if (entry != null && entry.terms == null) {
                 entry.terms = terms;
             }
         }
@@ -90,7 +104,7 @@ final class Promises {
     }
 
     private void promise(Entry entry, Violation.Kind kind) {
-        if (entry.kind == null) {
+        if (entry != null && entry.kind == null && !isDeleted(entry.record)) {
             entry.kind = kind;
             promised.add(entry);
             made++;

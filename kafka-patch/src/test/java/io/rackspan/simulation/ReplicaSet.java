@@ -105,7 +105,7 @@ final class ReplicaSet {
             return false;
         }
         for (int id : now.replicas) {
-            if (on(id).partition() == null || !on(id).disk.entries.equals(leader.disk.entries)) {
+            if (on(id).partition() == null || !on(id).disk.matches(leader.disk)) {
                 return false;
             }
         }

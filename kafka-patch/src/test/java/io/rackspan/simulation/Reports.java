@@ -6,7 +6,10 @@ import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 
 import io.rackspan.metadata.LogReport;
 import io.rackspan.metadata.LogReports;
+import io.rackspan.storage.LogEpochs;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -34,6 +37,14 @@ final class Reports {
         List<LogReport.Epoch> epochs = log.leaderEpochCache().epochEntries().stream()
             .map(entry -> new LogReport.Epoch(entry.epoch(), entry.startOffset())).toList();
         return new LogReport(replica.id, replica.broker.epoch(), RecoveryKnockout.intactSince(world, replica.broker),
-            log.logEndOffset(), epochs);
+            log.logEndOffset(), epochs).from(start(world, log));
+    }
+
+    private static long start(World world, MemoryLog log) {
+        try {
+            return world.isBroken(Rule.COMPACTED_EPOCHS) ? 0 : LogEpochs.exactFrom(log, LogReport.MAX_EPOCHS);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

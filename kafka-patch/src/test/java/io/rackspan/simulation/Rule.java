@@ -73,6 +73,9 @@ enum Rule {
     // of recovery, of changes of a minimum, and of reading what was written
     LOGS_COMPARED("brokers announce rackspan.recovery, without which the controller elects as in build 1"),
     ABANDONED_LOGS("a log that differs from that of a replica that was complete later is not elected"),
+    HOLES_CUT("a replica trusts nothing behind a hole"),
+    EMPTIED_FOLLOWER("a returning follower without records starts at its leader's log start"),
+    COMPACTED_EPOCHS("a log report describes no offset whose leader epoch compaction may have hidden"),
     INTACT_PROVEN("a replica counts as complete only if its broker has lost no data"),
     INTACT_ELECTED("a replica that is provably complete is elected without those that are absent"),
     REPORT_LEADER_EPOCH("a log report of an earlier leader epoch does not count"),
@@ -110,6 +113,7 @@ enum Rule {
         CANCELLED_SPAN, ALTER_LEADER_EPOCH, ALTER_PARTITION_EPOCH, REFUSED_COPIES, ALTER_BROKER_EPOCH, QUORUM_PROPOSED,
         QUORUM_EMPTYING, HIGH_WATERMARK_MEMBERS, MEMBER_ACKNOWLEDGED, MEMBER_EPOCH_START, EMPTIED_DRAINED,
         PLANNED_MEMBERS, REASSIGNED_MEMBERS, SETS_REFUSED, ABANDONED_LOGS, REPORT_LEADER_EPOCH, LEDGER_TRUNCATED,
+        HOLES_CUT, EMPTIED_FOLLOWER, COMPACTED_EPOCHS,
         HIGH_WATERMARK_ELIGIBLE, RAISE_REFUSED, STATIC_IMPORTED, RACK_REQUIRED, RACKS_CHECKED, EARLY_NUMBER,
         STREAM_START);
 

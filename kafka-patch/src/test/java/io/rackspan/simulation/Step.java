@@ -29,6 +29,7 @@ record Step(Kind kind, int broker, int choice, int partition) {
         LIST_OFFSETS(5, null), SEND_HEARTBEAT(3, null), ASSIGN_DIRECTORIES(4, null), SETTLE(3, null), BALANCE(1, null),
         RACK_KILL(2, Peril.CRASH), NEW_DISK(2, Peril.NEW_DISK), FAILOVER(1, Peril.FAILOVER), UNCLEAN_ELECTION(2, Peril.UNCLEAN_ELECTION),
         DEFAULT_RACKS(1, Peril.SETTINGS), EXPIRE(3, Peril.DEGRADE),
+        RETENTION(0, Peril.CLEANUP), DELETE_RECORDS(0, Peril.CLEANUP), COMPACT(0, Peril.CLEANUP),
         STALL(8, null, 3), WATCH(6, null, 3);
 
         final int weight;

@@ -11,6 +11,7 @@ import org.apache.kafka.storage.internals.log.LogReadInfo;
 
 import io.rackspan.replication.SimulatedStream;
 
+import java.util.BitSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -23,6 +24,7 @@ final class StreamedLog implements SimulatedStream.Log {
     private final World world;
     private final HostedReplica follower;
     private final HostedReplica leader;
+    private final BitSet skipped = new BitSet();
     /** When the records that were sent since the last start reached the leader's log end, by that log end. */
     private final TreeMap<Long, Long> sentAllMs = new TreeMap<>();
     /** The last position that the leader accepted, or null. */
@@ -52,8 +54,14 @@ final class StreamedLog implements SimulatedStream.Log {
     public SimulatedStream.Read read(FetchRequest.PartitionData position) {
         int records = world.isBroken(Rule.STREAM_FETCH_SIZE) ? Fetcher.ALL : position.maxBytes / RECORD_BYTES;
         SimulatedStream.Read read = fetch(position, records, world.isBroken(Rule.STREAM_REPORTED));
-        long end = position.fetchOffset + read.data().records().sizeInBytes() / RECORD_BYTES;
-        if (end > position.fetchOffset && (end - reported.fetchOffset) * RECORD_BYTES > reported.maxBytes) {
+        long end = ((MemoryRecords) read.data().records()).lastBatch().map(batch -> batch.nextOffset())
+            .orElse(position.fetchOffset);
+        for (int offset = (int) position.fetchOffset; offset < end; offset++) {
+            if (!leader.disk.entries.get(offset).exists()) {
+                skipped.set(offset);
+            }
+        }
+        if (end > position.fetchOffset && unreportedBelow(end) * RECORD_BYTES > reported.maxBytes) {
             world.violated(Violation.Kind.OVER_FETCH_SIZE,
                 "broker " + leader.id + " sent up to " + end + " after " + reported);
         }
@@ -87,6 +95,15 @@ final class StreamedLog implements SimulatedStream.Log {
         return leader.leads() && position.currentLeaderEpoch.equals(Optional.of(leader.partition().getLeaderEpoch()));
     }
 
+    /** True if the leader had no record at this offset when the stream passed it. */
+    boolean hasSkipped(long offset) {
+        return skipped.get((int) offset);
+    }
+
+    private long unreportedBelow(long end) {
+        return leader.disk.entries.stream().limit(end).skip(reported.fetchOffset).filter(Disk.Entry::exists).count();
+    }
+
     private Optional<Replica> replica() {
         return Optional.ofNullable(leader.partition()).map(partition -> partition.getReplica(follower.id))
             .filter(found -> found.isDefined()).map(found -> found.get());
@@ -97,11 +114,13 @@ final class StreamedLog implements SimulatedStream.Log {
         var data = new FetchResponseData.PartitionData().setPartitionIndex(leader.set.index)
             .setRecords(MemoryRecords.EMPTY);
         var request = new Fetcher.Request(follower.id, brokerEpoch, leader.id,
-            position.currentLeaderEpoch.orElseThrow(), position.fetchOffset, position.lastFetchedEpoch, records);
+            position.currentLeaderEpoch.orElseThrow(), position.fetchOffset, position.logStartOffset,
+            position.lastFetchedEpoch, records);
         long logEnd = -1;
         try {
             LogReadInfo read = follower.fetcher.read(request, acknowledge);
-            data.setHighWatermark(read.highWatermark()).setRecords(read.fetchedData().records);
+            data.setHighWatermark(read.highWatermark()).setRecords(read.fetchedData().records)
+                .setLogStartOffset(read.logStartOffset());
             read.divergingEpoch().ifPresent(data::setDivergingEpoch);
             logEnd = read.divergingEpoch().isPresent() ? -1 : read.logEndOffset();
         } catch (ApiException e) {

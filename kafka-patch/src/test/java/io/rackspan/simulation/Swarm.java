@@ -38,7 +38,7 @@ final class Swarm {
         this.brokers = setup.brokers();
         this.perils = perils;
         for (Kind kind : Kind.values()) {
-            if (kind.level > setup.level())
+            if (kind.level > setup.level() || kind.weight == 0)
                 continue;
             int weight = kind.weight * FREQUENCY[random.nextInt(FREQUENCY.length)];
             if (kind.peril == null || perils.contains(kind.peril))
@@ -61,7 +61,7 @@ final class Swarm {
         Set<Peril> chosen = EnumSet.noneOf(Peril.class);
         boolean all = random.nextInt(4) == 0;
         for (Peril peril : perils)
-            if (random.nextInt(3) > 0 || all)
+            if (peril == Peril.CLEANUP || random.nextInt(3) > 0 || all)
                 chosen.add(peril);
         return chosen;
     }

@@ -3,11 +3,17 @@ package io.rackspan.metadata;
 
 import org.apache.kafka.common.internals.Topic;
 
+import java.util.List;
+
 /** The topics that Kafka creates for itself. A cluster of one broker must work with their defaults. */
 public final class InternalTopics {
 
     /** Its name is in a module that the controller does not depend on. */
     static final String REMOTE_LOG_METADATA = "__remote_log_metadata";
+
+    /** Those in which coordinators keep the state of groups and transactions, and tiered storage that of segments. */
+    public static final List<String> NAMES = List.of(Topic.GROUP_METADATA_TOPIC_NAME,
+        Topic.TRANSACTION_STATE_TOPIC_NAME, Topic.SHARE_GROUP_STATE_TOPIC_NAME, REMOTE_LOG_METADATA);
 
     private InternalTopics() {
     }

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
@@ -73,7 +74,7 @@ final class LogComparison {
 
     /** True if a live replica provably has every acknowledged record. */
     boolean hasProvenLog() {
-        return liveReports().stream().anyMatch(report -> isSuspect(report) && departure(report).isIntact(report));
+        return liveReports().stream().anyMatch(this::isProven);
     }
 
     /** The live replica whose election loses no record that any replica still has, if there is one. */
@@ -120,13 +121,32 @@ final class LogComparison {
     }
 
     private Optional<LogReport> longest(List<LogReport> logs) {
-        // Retention has emptied such a log, so it has no epoch to compare. Logs that end before it hold nothing needed.
-        long deletedUpTo = logs.stream().filter(log -> log.lastEpoch() == LogReport.UNKNOWN_EPOCH)
-            .mapToLong(LogReport::endOffset).max().orElse(0);
-        List<LogReport> current = logs.stream().filter(log -> log.endOffset() >= deletedUpTo).toList();
-        return current.stream()
-            .filter(log -> current.stream().noneMatch(other -> isAbandoned(log, other)))
+        List<LogReport> current = without(without(logs, this::cannotBeChecked), this::hasExpired);
+        return without(current, this::isAbandoned).stream()
             .reduce((first, second) -> LENGTH.compare(second, first) > 0 ? second : first);
+    }
+
+    private static List<LogReport> without(List<LogReport> logs, BiPredicate<LogReport, LogReport> losesTo) {
+        return logs.stream().filter(log -> logs.stream().noneMatch(other -> losesTo.test(log, other))).toList();
+    }
+
+    private boolean isProven(LogReport report) {
+        return isSuspect(report) && departure(report).isIntact(report);
+    }
+
+    /** True if the other log is provably complete, and deletions hide whether this stale log continues it. */
+    private boolean cannotBeChecked(LogReport log, LogReport other) {
+        return isProven(other) && !isSuspect(log) && other.endOffset() > 0
+            && Math.max(log.startOffset(), other.startOffset()) >= other.endOffset();
+    }
+
+    /**
+     * True if the other replica has deleted all of its records, and this log ends before them. That proves nothing
+     * about records of an epoch after its departure, because an unclean election may have reused the offsets.
+     */
+    private boolean hasExpired(LogReport log, LogReport other) {
+        return other.startOffset() == other.endOffset() && log.endOffset() < other.endOffset()
+            && log.lastEpoch() <= departure(other).leaderEpoch();
     }
 
     private boolean isAbandoned(LogReport log, LogReport other) {

@@ -15,7 +15,8 @@ import java.util.List;
  * @param brokerEpoch the registration under which the report was made; it is void under any other
  * @param intactSince the oldest broker epoch since which the broker can prove that it lost no written data
  * @param endOffset   the log end offset
- * @param epochs      the latest leader epochs that have records in the log, oldest first
+ * @param epochs      the latest leader epochs that have records in the log, oldest first; they describe no offset below
+ *                    the log start, so a log that retention has emptied has none
  * @param cleanStart  true if the broker started after a clean shutdown; shown to operators, but no proof
  */
 public record LogReport(int replica, long brokerEpoch, long intactSince, long endOffset, List<Epoch> epochs,
@@ -37,6 +38,18 @@ public record LogReport(int replica, long brokerEpoch, long intactSince, long en
 
     public LogReport(int replica, long brokerEpoch, long intactSince, long endOffset, List<Epoch> epochs) {
         this(replica, brokerEpoch, intactSince, endOffset, epochs, false);
+    }
+
+    /** This report without the epochs of the offsets below a start offset. */
+    public LogReport from(long start) {
+        List<Epoch> later = epochs.stream().filter(epoch -> epoch.epoch >= epochAt(start))
+            .map(epoch -> new Epoch(epoch.epoch, Math.max(start, epoch.startOffset))).toList();
+        return new LogReport(replica, brokerEpoch, intactSince, endOffset, later, cleanStart);
+    }
+
+    /** The first offset that the report describes: the log start or a later one, and the end of an empty log. */
+    long startOffset() {
+        return epochs.isEmpty() ? endOffset : epochs.get(0).startOffset;
     }
 
     /** The leader epoch of the last record, or {@link #UNKNOWN_EPOCH} if the log has no record. */

@@ -58,8 +58,17 @@ public record RecoveryRules(short level, int declaredRacks, IntFunction<BrokerRe
 
     /** True if a leader that is not known to be complete is chosen by comparing logs, and in no other way. */
     public boolean comparesLogs(PartitionRegistration partition) {
-        boolean isProtected = declaredRacks > 1 || !partition.electable.isEmpty() || !partition.recovery.isEmpty();
-        return isProtected && isSupported(partition);
+        return isProtected(partition) && isSupported(partition);
+    }
+
+    /** True if some records of the partition are promised more than stock Kafka promises. */
+    public boolean isProtected(PartitionRegistration partition) {
+        return level > 0 && (declaredRacks > 1 || !partition.electable.isEmpty() || !partition.recovery.isEmpty());
+    }
+
+    /** True if the controller knows that this replica has every acknowledged record. */
+    public static boolean isHolder(PartitionRegistration partition, int replica) {
+        return LogComparison.holders(partition).contains(replica);
     }
 
     /** True if the broker is active and the replica's log directory is online. */
@@ -78,7 +87,7 @@ public record RecoveryRules(short level, int declaredRacks, IntFunction<BrokerRe
 
     /** True if the controller counts on this replica's log, or would if the broker proved that it lost nothing. */
     public static boolean countsOn(PartitionRegistration partition, int replica) {
-        return LogComparison.holders(partition).contains(replica) || partition.recovery.departure(replica) != null;
+        return isHolder(partition, replica) || partition.recovery.departure(replica) != null;
     }
 
     /** True if an unclean election has to wait for the report of a live replica. */

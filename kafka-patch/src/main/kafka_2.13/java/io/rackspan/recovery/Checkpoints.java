@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Function;
 
 /**
@@ -51,23 +52,26 @@ final class Checkpoints {
             .orElse(true);
     }
 
-    /** Kafka trusts a directory that was shut down cleanly, and would append behind a damaged end of a log. */
+    /** Kafka trusts flushed segments, and after a clean shutdown it would append behind a damaged end of a log. */
     void requestRecoveryOfDamagedLogs() {
         Map<TopicPartition, Long> points = read(RECOVERY_POINTS).orElse(Map.of());
         for (String directory : directories) {
-            if (new CleanShutdownFileHandler(directory).exists()) {
-                points.forEach((partition, point) -> requestRecoveryIfDamaged(folder(directory, partition), point));
-            }
+            boolean clean = new CleanShutdownFileHandler(directory).exists();
+            points.forEach((partition, point) -> requestRecoveryIfDamaged(folder(directory, partition), point, clean));
         }
     }
 
-    private static void requestRecoveryIfDamaged(File folder, long recoveryPoint) {
+    private static void requestRecoveryIfDamaged(File folder, long recoveryPoint, boolean clean) {
         try {
-            if (SegmentFiles.requestRecoveryIfDamaged(folder, recoveryPoint)) {
+            if (clean && SegmentFiles.requestRecoveryIfDamaged(folder, recoveryPoint)) {
                 LOG.warn("The newest segment in {} was damaged after the shutdown. It will be recovered.", folder);
             }
+            OptionalLong recoveredFrom = clean ? OptionalLong.empty() : OptionalLong.of(recoveryPoint);
+            if (TimeIndexes.requestRecoveryIfDamaged(folder, recoveredFrom)) {
+                LOG.warn("A time index in {} was not written completely. It will be rebuilt.", folder);
+            }
         } catch (IOException | NumberFormatException e) {
-            LOG.warn("Cannot check the newest segment in {}: {}", folder, e.toString());
+            LOG.warn("Cannot check the segments in {}: {}", folder, e.toString());
         }
     }
 

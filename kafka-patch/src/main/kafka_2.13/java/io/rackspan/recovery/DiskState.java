@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * Proves that a broker lost no written data over a restart. The page cache outlives a process, so a crash loses nothing
- * as long as the kernel kept running and the log directories are the same ones.
+ * as long as the kernel kept running and the log directories are the same ones. {@link LogEnds} covers the logs.
  *
  * <p>Each log directory has a file with two lines: the broker epoch since which that has been true, and a fingerprint
  * of the kernel's boot id and of all log directories. The file needs no fsync, because it is void after a reboot.
@@ -113,13 +113,13 @@ public final class DiskState {
         return since < 0 ? OptionalLong.empty() : OptionalLong.of(since);
     }
 
-    /** A directory that was copied or restored from a backup has the same id, but another inode or change time. */
+    /** A copy of a directory has the same id, but another inode. The change time is no evidence: chown sets it. */
     private String fingerprint() throws IOException {
         StringBuilder text = new StringBuilder(Files.readString(bootId).trim());
         for (Map.Entry<String, Uuid> directory : directories.entrySet()) {
             Path properties = Path.of(directory.getKey(), "meta.properties");
             text.append(' ').append(directory.getValue())
-                .append(new TreeMap<>(Files.readAttributes(properties, "unix:dev,ino,ctime")));
+                .append(new TreeMap<>(Files.readAttributes(properties, "unix:dev,ino,lastModifiedTime")));
         }
         return text.toString();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.recovery;
 
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
@@ -21,15 +22,16 @@ import io.rackspan.metadata.LogReport;
 import io.rackspan.metadata.LogReports;
 import io.rackspan.metadata.RecoveryRules;
 import io.rackspan.protocol.Flag;
+import io.rackspan.storage.LogEpochs;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -43,8 +45,8 @@ public final class LogReporter implements MetadataPublisher {
 
     private static final Logger LOG = LoggerFactory.getLogger(LogReporter.class);
 
-    /** The published metadata, and the local replicas that have no leader in it. */
-    private record View(MetadataImage image, Set<TopicIdPartition> leaderless) { }
+    /** The published metadata, and the local replicas without a leader with the offset at which reports start. */
+    private record View(MetadataImage image, Map<TopicIdPartition, Long> leaderless) { }
 
     /** What is known once the logs are recovered and the broker is registered. */
     private record Incarnation(long brokerEpoch, long intactSince) { }
@@ -64,7 +66,7 @@ public final class LogReporter implements MetadataPublisher {
     /** What the previous incarnation left in the log directories; null once the logs have been checked against it. */
     private volatile Checkpoints checkpoints;
 
-    private volatile View view = new View(MetadataImage.EMPTY, Set.of());
+    private volatile View view = new View(MetadataImage.EMPTY, Map.of());
     private volatile Incarnation incarnation;
 
     /**
@@ -117,13 +119,14 @@ public final class LogReporter implements MetadataPublisher {
 
     @Override
     public void onMetadataUpdate(MetadataDelta delta, MetadataImage image, LoaderManifest manifest) {
-        Set<TopicIdPartition> leaderless = delta.topicsDelta() == null ? view.leaderless : leaderless(delta, image);
+        Map<TopicIdPartition, Long> leaderless =
+            delta.topicsDelta() == null ? view.leaderless : leaderless(delta, image);
         View now = new View(image, leaderless);
         view = now;
         // Other deltas, such as the controller's periodic no-op records, make no report due.
         boolean mayBeDue = delta.topicsDelta() != null || delta.clusterDelta() != null || delta.configsDelta() != null;
         BrokerRegistration own = image.cluster().broker(brokerId);
-        if (mayBeDue && own != null && leaderless.stream().anyMatch(id -> isDue(now, id, own.epoch()))) {
+        if (mayBeDue && own != null && leaderless.keySet().stream().anyMatch(id -> isDue(now, id, own.epoch()))) {
             heartbeatNow.run();
         }
     }
@@ -146,7 +149,7 @@ public final class LogReporter implements MetadataPublisher {
             return;
         }
         List<LogReports.Entry> entries = new ArrayList<>();
-        for (TopicIdPartition id : now.leaderless) {
+        for (TopicIdPartition id : now.leaderless.keySet()) {
             if (entries.size() < LogReports.MAX_PER_HEARTBEAT && isDue(now, id, own.brokerEpoch)) {
                 addEntry(entries, now, id, own);
             }
@@ -159,20 +162,31 @@ public final class LogReporter implements MetadataPublisher {
         // The interface declares an exception, which javac warns about.
     }
 
-    private Set<TopicIdPartition> leaderless(MetadataDelta delta, MetadataImage image) {
-        Set<TopicIdPartition> leaderless = new HashSet<>(view.leaderless);
-        leaderless.removeIf(id -> image.topics().getTopic(id.topicId()) == null);
+    private Map<TopicIdPartition, Long> leaderless(MetadataDelta delta, MetadataImage image) {
+        Map<TopicIdPartition, Long> leaderless = new HashMap<>(view.leaderless);
+        leaderless.keySet().removeIf(id -> image.topics().getTopic(id.topicId()) == null);
         for (TopicDelta topic : delta.topicsDelta().changedTopics().values()) {
             topic.partitionChanges().forEach((index, change) -> {
                 TopicIdPartition id = new TopicIdPartition(topic.id(), index, topic.name());
                 if (!change.hasLeader() && Replicas.contains(change.replicas, brokerId)) {
-                    leaderless.add(id);
+                    leaderless.computeIfAbsent(id, this::reportStart);
                 } else {
                     leaderless.remove(id);
                 }
             });
         }
         return leaderless;
+    }
+
+    /** This reads a compacted log, which the heartbeat thread must not do. */
+    private long reportStart(TopicIdPartition id) {
+        UnifiedLog log = logs.apply(id.topicPartition());
+        try {
+            return log != null && log.config().compact ? LogEpochs.exactFrom(log, LogReport.MAX_EPOCHS) : 0;
+        } catch (IOException | KafkaException e) {
+            LOG.warn("Cannot check the leader epochs of {}: {}", id.topicPartition(), e.toString());
+            return 0;
+        }
     }
 
     private boolean isDue(View now, TopicIdPartition id, long brokerEpoch) {
@@ -188,7 +202,8 @@ public final class LogReporter implements MetadataPublisher {
         List<LogReport.Epoch> epochs = log.leaderEpochCache().epochEntries().stream()
             .map(entry -> new LogReport.Epoch(entry.epoch(), entry.startOffset())).toList();
         LogReport report =
-            new LogReport(brokerId, own.brokerEpoch, own.intactSince, log.logEndOffset(), epochs, cleanStart);
+            new LogReport(brokerId, own.brokerEpoch, own.intactSince, log.logEndOffset(), epochs, cleanStart)
+                .from(Math.max(log.logStartOffset(), now.leaderless.get(id)));
         int leaderEpoch = now.image.topics().getPartition(id.topicId(), id.partition()).leaderEpoch;
         entries.add(new LogReports.Entry(id.topicId(), id.partition(), leaderEpoch, directory, report));
     }

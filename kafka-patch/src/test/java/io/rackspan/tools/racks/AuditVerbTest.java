@@ -51,6 +51,19 @@ final class AuditVerbTest {
         return CapturedOutput.of(false, output -> AuditVerb.run(view, new Request(2, false, file(), scope), output));
     }
 
+    @Test
+    void auditAndStatusNameInternalTopicsThatRequireFewerRacks() throws Exception {
+        Topic weak = Views.topic("__transaction_state", Map.of(), Views.partition(List.of(1, 2, 3)));
+        ClusterView view = Views.of("abc", topic("orders", 1, 2, 3), topic("__consumer_offsets", 1, 2, 3), weak);
+        CapturedOutput status = CapturedOutput.of(false, out -> StatusVerb.run(view, view.topics().values(), out));
+        for (CapturedOutput output : List.of(audit(view, false, false), status)) {
+            output.assertContains(weak.name(), "min.insync.racks=2");
+            output.assertOmits("__consumer_offsets");
+        }
+        assertEquals(weak.name(), audit(view, true, false).json().at("/weakInternalTopics/0").asText());
+        audit(Views.of("abc", weak), false, false).assertOmits(weak.name());
+    }
+
     private Path file() {
         return folder.resolve("repair.json");
     }

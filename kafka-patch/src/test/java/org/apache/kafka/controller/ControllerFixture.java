@@ -71,6 +71,7 @@ public final class ControllerFixture implements AutoCloseable {
     public boolean registersBuild1 = false;
     /** The controller may hold the response to an election for half of this time. */
     public volatile int electionTimeoutMs = 0;
+    public String topicName = "t";
 
     /**
      * @param properties the controller's own server.properties
@@ -220,7 +221,7 @@ public final class ControllerFixture implements AutoCloseable {
 
     /** Creates topic t with these replicas, all in sync. */
     public void createTopic(List<Integer> replicas, Map<String, String> configs) throws Exception {
-        CreateTopicsResponseData.CreatableTopicResult result = created("t", replicas, configs);
+        CreateTopicsResponseData.CreatableTopicResult result = created(topicName, replicas, configs);
         assertEquals(Errors.NONE.code(), result.errorCode(), result.errorMessage());
         topic = result.topicId();
     }

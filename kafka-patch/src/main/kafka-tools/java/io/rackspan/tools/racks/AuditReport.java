@@ -41,6 +41,7 @@ record AuditReport(ClusterView view, Request request, Result result, Output outp
             report.note("Both racks are required by " + Report.count(bothSites, "topic")
                 + ". If a rack fails, their writes stop until you degrade them.");
         }
+        WeakInternalTopics.in(view).addTo(report);
         if (request.repair() != null) {
             addRepair(report);
         } else if (!result.findings().isEmpty()) {

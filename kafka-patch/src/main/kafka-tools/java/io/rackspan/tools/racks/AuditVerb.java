@@ -114,6 +114,7 @@ final class AuditVerb implements Verb {
             document.put("shares", audit.shares());
             document.put("findings", findings.stream().map(AuditVerb::document).toList());
             document.put("similarRacks", similar);
+            document.put("weakInternalTopics", WeakInternalTopics.in(view).topics());
             if (request.repair != null) {
                 document.put("repair", repair(result));
                 document.put("postponed", plan.postponed());

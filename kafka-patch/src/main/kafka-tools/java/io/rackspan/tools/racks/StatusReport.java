@@ -54,6 +54,10 @@ final class StatusReport {
         atEdge.forEach(topic -> report.finding("writes stop if one more rack fails", topic));
         addUnenforced(report, unenforced);
         addNotes(report, tolerated);
+        // During an outage the report has no room for advice.
+        if (isHealthy || output.isVerbose()) {
+            WeakInternalTopics.in(view).addTo(report);
+        }
         addSteps(report);
         if (isHealthy && !atEdge.isEmpty()) {
             report.next("See the effect of losing each rack:", output.command("what-if", "--all-racks", "1"));

@@ -129,6 +129,7 @@ final class StatusVerb implements Verb {
             own.rows.forEach(row -> partitions.add(partition(view, row)));
         }
         document.put("topics", described);
+        document.put("weakInternalTopics", WeakInternalTopics.in(view).topics());
         document.put("partitions", partitions);
         document.put("notEnforced", unenforced);
         return document;

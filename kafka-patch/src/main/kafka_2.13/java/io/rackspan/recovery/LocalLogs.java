@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.recovery;
+
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.errors.CorruptRecordException;
+import org.apache.kafka.common.utils.Utils;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
+import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
+
+import io.rackspan.metadata.RecoveryRules;
+import io.rackspan.storage.Holes;
+import io.rackspan.storage.LogEpochs;
+import io.rackspan.storage.ValidGaps;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ObjLongConsumer;
+
+/** Checks and repairs a broker's logs after Kafka has loaded them, and tracks them for the next start. */
+public final class LocalLogs {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LocalLogs.class);
+
+    private final Collection<String> directories;
+    private final boolean cleanStart;
+    private final ObjLongConsumer<UnifiedLog> truncate;
+    private final LogDirFailureChannel failures;
+    private final Map<String, LogEnds> ends = new ConcurrentHashMap<>();
+    private final Set<UnifiedLog> withSegmentsAside = ConcurrentHashMap.newKeySet();
+
+    /**
+     * @param directories the absolute paths of the online log directories
+     * @param truncate    truncates a log to an offset and updates the checkpoints
+     */
+    public LocalLogs(Collection<String> directories, boolean cleanStart, ObjLongConsumer<UnifiedLog> truncate,
+                     LogDirFailureChannel failures) {
+        this.directories = List.copyOf(directories);
+        this.cleanStart = cleanStart;
+        this.truncate = truncate;
+        this.failures = failures;
+    }
+
+    /** Call it before any log is changed or created. It ends the proof of an intact disk if records are missing. */
+    public void recover(Collection<UnifiedLog> logs, MetadataImage image) {
+        for (String directory : directories) {
+            try {
+                recover(directory, logs.stream().filter(log -> log.parentDir().equals(directory)).toList(), image);
+            } catch (IOException | KafkaException e) {
+                DiskState.invalidate(directories);
+                failures.maybeAddOfflineLogDir(directory, "Error while checking the logs in " + directory,
+                    new IOException(e));
+            }
+        }
+    }
+
+    private void recover(String directory, List<UnifiedLog> logs, MetadataImage image) throws IOException {
+        Path path = Path.of(directory);
+        if (Files.exists(path.resolve(DiskState.FILE_NAME))) {
+            LogEnds.findLoss(path, logs).ifPresent(reason -> {
+                LOG.info("This broker cannot prove that its disks are intact, because {}.", reason);
+                DiskState.invalidate(directories);
+            });
+        }
+        LogEnds current = new LogEnds(path);
+        for (UnifiedLog log : logs) {
+            ValidGaps gaps = new ValidGaps(log);
+            if (!cleanStart) {
+                repair(log, gaps, image);
+            }
+            log.setObserver(new TrackedLog(log, current.add(log), gaps));
+            if (new File(log.dir(), Holes.SET_ASIDE).exists()) {
+                withSegmentsAside.add(log);
+            }
+        }
+        current.publish();
+        ends.put(directory, current);
+        // Kafka has deleted the clean shutdown marker, which a power cut must not bring back.
+        Utils.flushDir(path);
+    }
+
+    private void repair(UnifiedLog log, ValidGaps gaps, MetadataImage image) throws IOException {
+        PartitionRegistration partition = partition(log, image);
+        boolean isProtected = partition != null && partition.replicas.length > 1
+            && RecoveryRules.of(image, log.topicPartition().topic()).isProtected(partition);
+        Optional<ValidGaps.Gap> hole = Holes.first(log, gaps::contains);
+        if (hole.isPresent()) {
+            DiskState.invalidate(directories);
+            if (isProtected) {
+                Holes.cut(log, hole.get(), truncate);
+            } else {
+                LOG.warn("The log in {} lacks offsets {} to {}. The partition is not protected, so they are not "
+                    + "fetched again.", log.dir(), hole.get().from(), hole.get().to() - 1);
+            }
+        }
+        if (isProtected) {
+            try {
+                LogEpochs.repair(log);
+            } catch (CorruptRecordException e) {
+                LOG.warn("Cannot check the leader epochs in {}: {}", log.dir(), e.toString());
+            }
+        }
+    }
+
+    /** Call it for each new log, before its first append. */
+    public void track(UnifiedLog log) {
+        LogEnds current = ends.get(log.parentDir());
+        if (current != null) {
+            log.setObserver(new TrackedLog(log, current.add(log), new ValidGaps(log)));
+        }
+    }
+
+    /** Deletes the segments behind former holes, for the replicas that are back in the ISR. Call it periodically. */
+    public void deleteRefetchedSegments(MetadataImage image, int brokerId, long brokerEpoch) {
+        BrokerRegistration own = image.cluster().broker(brokerId);
+        if (own == null || own.epoch() != brokerEpoch) {
+            return;
+        }
+        for (UnifiedLog log : withSegmentsAside) {
+            PartitionRegistration partition = partition(log, image);
+            if (partition == null || Replicas.contains(partition.isr, brokerId)) {
+                withSegmentsAside.remove(log);
+                try {
+                    Holes.deleteRefetched(log);
+                } catch (IOException e) {
+                    LOG.warn("Cannot delete {} in {}: {}", Holes.SET_ASIDE, log.dir(), e.toString());
+                }
+            }
+        }
+    }
+
+    private static PartitionRegistration partition(UnifiedLog log, MetadataImage image) {
+        return log.topicId().map(id -> image.topics().getPartition(id, log.topicPartition().partition())).orElse(null);
+    }
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.simulation;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.List;
+import java.util.Set;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+/** Histories in which logs lose records at their start or in their middle. */
+@ExtendWith(Quiet.class)
+final class ShrinkingLogsTest {
+
+    private static final Setup THREE_RACKS = new Setup(List.of("a", "b", "c"), List.of(1, 2, 3), 1, 2, 1, 1, Set.of());
+
+    /** Broker 1 writes alone and empties its log. After an unclean election, the others acknowledge offset 0 again. */
+    private static final String STALE_AND_EMPTIED = "STOP 2 0, STOP 3 0, SETTLE 1 0, MIN_RACKS 1 0, "
+        + "DELIVER_PROMPT 1 0, PRODUCE 1 0, PRODUCE 1 0, PRODUCE 1 0, RETENTION 1 0, KILL 1 0, START 2 0, START 3 0, "
+        + "SETTLE 1 0, UNCLEAN_ELECTION 1 0, SETTLE 1 0, DELIVER_PROMPT 1 0, SETTLE 1 0, FETCH 3 1, "
+        + "DELIVER_PROMPT 1 0, SETTLE 1 0, FETCH 3 1, DELIVER_PROMPT 1 0, MIN_RACKS 1 1, PRODUCE 2 0, FETCH 3 1, "
+        + "FETCH 3 1, ";
+
+    private static void losesRecordsOnlyWithout(Rule rule, String steps) {
+        History history = new History(THREE_RACKS, History.steps(steps));
+        assertNull(Simulation.play(history, Set.of(), null).violation(),
+            () -> String.join("\n", Simulation.story(history, Set.of())));
+        Violation violation = Simulation.play(history, Set.of(rule), null).violation();
+        assertEquals(Violation.Kind.LOST, violation == null ? null : violation.kind,
+            () -> String.join("\n", Simulation.story(history, Set.of(rule))));
+    }
+
+    @Test
+    void replicaWithAHoleLeadsAgain() {
+        losesRecordsOnlyWithout(Rule.HOLES_CUT,
+            "PRODUCE 1 0, PRODUCE 1 0, PRODUCE 1 0, CALM 1 0, POWER_CUT 1 1025, CALM 1 0, PREFERRED 1 0, CALM 1 0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "KILL 2 0, KILL 3 0, ", "FLUSH 2 0, FLUSH 3 0, POWER_CUT 2 0, POWER_CUT 3 0, "})
+    void staleEmptiedReplicaReturnsAndLeadsAgain(String outage) {
+        losesRecordsOnlyWithout(Rule.EMPTIED_FOLLOWER,
+            STALE_AND_EMPTIED + outage + "CALM 1 0, PREFERRED 1 0, CALM 1 0");
+    }
+
+    /** Broker 3 never sees the record at offset 1, with which the log of broker 2 ends after its power cut. */
+    @Test
+    void lastCopyWasFetchedAfterCompaction() {
+        losesRecordsOnlyWithout(Rule.COMPACTED_EPOCHS, "PRODUCE 1 0, CALM 1 0, STOP 3 0, FENCE 1 0, SETTLE 1 0, "
+            + "FETCH 1 1, DELIVER_PROMPT 1 0, PRODUCE 2 0, FLUSH 2 0, PRODUCE 2 0, FETCH 1 1, FETCH 1 1, "
+            + "FETCH 1 1, COMPACT 1 1, "
+            + "FENCE 2 0, START 3 0, SETTLE 1 0, FETCH 3 1, CALM 1 0, KILL 1 0, SETTLE 1 0, PRODUCE 2 0, FETCH 3 1, "
+            + "FETCH 3 1, KILL 3 0, SETTLE 1 0, POWER_CUT 2 0, SETTLE 1 0, START 3 0, START 2 0");
+    }
+}
