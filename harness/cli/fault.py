@@ -7,7 +7,7 @@ from typing import Annotated, Any, TypeVar
 
 import typer
 
-from harness.cli import help_format
+from harness.cli import disk_faults, help_format
 from harness.cli.options import ClusterOption, FormatOption, TargetsArgument, chosen
 from harness.cli.output import Format, data, err, out, table
 from harness.cluster.kafka_cluster import KafkaCluster
@@ -205,6 +205,11 @@ def disk_full(targets: TargetsArgument, cluster: ClusterOption = None) -> None:
     fill(nodes)
     wait_ended(nodes)
     out.print(table(("NODE", "STATE"), [(n, state) for n, state in here.node_states(n.name for n in nodes).items()]))
+
+
+_verb("mount-disk", MACHINES)(disk_faults.mount_disk)
+_verb("disk-hang", MACHINES)(disk_faults.disk_hang)
+_verb("disk-error", MACHINES)(disk_faults.disk_error)
 
 
 @_verb("roll", MACHINES)

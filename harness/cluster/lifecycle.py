@@ -12,6 +12,7 @@ from harness.backends.base import end_processes
 from harness.backends.local import LocalBackend
 from harness.cluster import cluster_folders, node_operations, security, storage
 from harness.cluster.cluster_folders import alone, names
+from harness.cluster.disk_image import images
 from harness.cluster.dynamic_defaults import ensure_defaults
 from harness.cluster.members import Members
 from harness.cluster.node import KafkaNode, count_of
@@ -97,6 +98,8 @@ def down(members: Members, *, keep_data: bool = False) -> None:
         members.reload()
         node_operations.stop(members, members.select("all"), node_operations.STOP_SECONDS)
         members.backend.suspend()
+        for image in images(members.folder):
+            image.unmount()
         members.enter_phase("kept")
 
 
@@ -225,9 +228,13 @@ def _erase(folder: Path, state: cluster_state.State | None) -> None:
         state.phase = "ending"
         if folder.exists():
             state.save(folder)
+    for image in images(folder):
+        image.thaw()
     for kind in [BACKENDS[state.spec.backend]] if state else BACKENDS.values():
         kind.at(folder).take_down()
     end_processes(folder, LocalBackend())
+    for image in images(folder):
+        image.unmount()
     if folder.exists():
         cluster_folders.delete(folder)
     if state is not None:

@@ -6,6 +6,7 @@ import signal
 from collections.abc import Sequence
 
 from harness.backends.base import Backend
+from harness.cluster.disk_image import DiskImage, images
 from harness.cluster.members import Members
 from harness.cluster.node import KafkaNode, count_of, names_of, wait_gone
 from harness.cluster.waits import wait_ready
@@ -20,6 +21,11 @@ STOP_SECONDS = 40.0
 def start(members: Members, chosen: Sequence[KafkaNode], seconds: float) -> None:
     """Starts nodes and waits until they are ready. Raises RackspanError."""
     know_jvm(chosen)
+    for node in chosen:
+        for image in _images(members, [node]):
+            if image.fault and node.look()[1] is ProcessState.GONE:
+                image.unmount()
+            image.mount()
     with members.progress.step(f"{count_of(chosen)} started"):
         members.each(chosen, KafkaNode.start)
     wait_ready(members, [n.name for n in chosen], seconds)
@@ -28,6 +34,8 @@ def start(members: Members, chosen: Sequence[KafkaNode], seconds: float) -> None
 def stop(members: Members, chosen: Sequence[KafkaNode], seconds: float) -> None:
     """Shuts nodes down cleanly: brokers first, since their shutdown needs the controllers. Raises WaitTimeout."""
     members.want(chosen, "stopped")
+    for image in _images(members, chosen):
+        image.thaw()
     for role in ("broker", "controller"):
         some = [n for n in chosen if n.node.role == role]
         if some:
@@ -43,6 +51,8 @@ def kill(members: Members, chosen: Sequence[KafkaNode]) -> None:
     with members.progress.step(f"{names_of(chosen)} killed"):
         for n in chosen:  # all signals first: a rack dies at one moment
             n.signal(signal.SIGKILL)
+        for image in _images(members, chosen):
+            image.thaw()
         wait_gone(chosen, STOP_SECONDS, do="check whether they are blocked in the kernel (state D in `ps`)")
 
 
@@ -104,6 +114,10 @@ def know_jvm(nodes: Sequence[KafkaNode]) -> None:
     """Has the flags of all nodes worked out before threads need them: that may take a run of a node."""
     for n in nodes:
         n.jvm()
+
+
+def _images(members: Members, nodes: Sequence[KafkaNode]) -> list[DiskImage]:
+    return [image for node in nodes for image in images(members.folder, node.name)]
 
 
 def _install(members: Members) -> None:

@@ -7,8 +7,10 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from harness.cluster.disk_image import images
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.faults import partitions, settings
+from harness.faults.file_system import repair_disks
 from harness.faults.lasting import forget, held
 from harness.faults.process import heal
 from harness.hosts.host import Capability, ProcessState
@@ -37,6 +39,7 @@ def active(cluster: KafkaCluster) -> list[Active]:
     states = cluster.node_states(n.name for n in cluster.plan.nodes)
     found = [Active(f"{name} is {state}") for name, state in states.items() if state != "running"]
     found += [Active(words) for words in cluster.backend.faults(cluster.plan)]
+    found += [Active(f"{i.fault} disk on {i.directory.parent.name}") for i in images(cluster.folder) if i.fault]
     return found + [Active(h.name, h.since_ns) for h in held(cluster)]
 
 
@@ -53,6 +56,7 @@ def heal_all(cluster: KafkaCluster) -> list[str]:
     ended = [a.what for a in active(cluster)]
     if apart(cluster):
         cluster.links.heal()
+    repair_disks(cluster, "all")
     nodes = [n.name for n in cluster.select("all") if n.look()[1] is not ProcessState.RUNNING]
     if nodes:
         heal(cluster, nodes)

@@ -5,7 +5,9 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
 
+from harness.cluster.disk_image import DiskImage
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.members import Targets
 from harness.cluster.node import KafkaNode, names_of
@@ -83,6 +85,10 @@ def replace_disk(node: KafkaNode) -> str:
     what, state = f"cannot replace the disk of {node.name}", node.look()[1]
     if state is not ProcessState.GONE:
         raise RackspanError(what, observed=f"it is {state.value}", do="stop or kill it first")
+    image = DiskImage(Path(node.data_dir))
+    if image.fault:
+        image.unmount()
+        image.mount()
     meta = f"{node.data_dir}/meta.properties"
     old = dict(line.split("=", 1) for line in node.host.read(meta).splitlines() if "=" in line)
     if "cluster.id" not in old:

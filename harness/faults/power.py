@@ -12,10 +12,11 @@ from contextlib import AbstractContextManager, contextmanager
 from dataclasses import asdict
 from pathlib import Path
 
+from harness.cluster.disk_image import DiskImage
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.members import Targets
 from harness.cluster.node import KafkaNode
-from harness.common.errors import RackspanError
+from harness.common.errors import RackspanError, usage_error
 from harness.faults.base import Events, NoEvents, fault
 from harness.faults.process import heal, reported
 from harness.hosts.host import ProcessState
@@ -68,6 +69,7 @@ def lose_unflushed(node: KafkaNode, tail: Tail = "none") -> Loss:
     A node that had been shut down cleanly has flushed everything, and loses nothing. A file that was rolled since the
     recovery points were last written (log.flush.offset.checkpoint.interval.ms) counts as not flushed: pessimistic.
     Every node loses the file in which it keeps the kernel's boot id, because a real power cut changes that id.
+    On a disk from `mount_disks`, the real file system decides what is lost, and the result lists nothing.
     Raises RackspanError if the node runs.
     """
     if node.look()[1] is not ProcessState.GONE:
@@ -77,8 +79,16 @@ def lose_unflushed(node: KafkaNode, tail: Tail = "none") -> Loss:
             do="kill it first",
         )
     data = shlex.quote(node.data_dir)
+    image = DiskImage(Path(node.data_dir))
+    if image.file.exists():
+        if tail != "none":
+            what = f"cannot leave a {tail} tail on {node.name}"
+            raise usage_error(what, observed="its mounted disk decides what is lost", do="omit the tail")
+        image.fail()
+        image.unmount()
+        image.mount()
     node.host.run(["rm", "-f", "--", f"{node.data_dir}/{DISK_STATE}"])
-    if node.host.shell(f"test -e {data}/{CLEAN}").code == 0:
+    if image.file.exists() or node.host.shell(f"test -e {data}/{CLEAN}").code == 0:
         return Loss((), (), (), ())
     listed = node.host.shell(f"cd {data} && find . -mindepth 2 -maxdepth 2 -type f -printf '%P\\t%s\\n'").out
     files = {path: int(size) for path, size in (line.rsplit("\t", 1) for line in listed.splitlines())}

@@ -1,0 +1,146 @@
+"""A real file system in a file, mounted on a directory of a local node, which can hang, fail and lose power."""
+
+from __future__ import annotations
+
+import errno
+import fcntl
+import os
+import shutil
+import struct
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Literal
+
+from harness.common.errors import RackspanError, environment_error
+
+FileSystem = Literal["ext4", "xfs"]
+
+_SUFFIX = ".disk-image"
+_BYTES = 8 * 1024**3  # of a sparse file
+_FREEZE, _THAW, _SHUTDOWN = 0xC0045877, 0xC0045878, 0x8004587D  # ext4 and XFS share these ioctls
+_WITHOUT_FLUSH = 2
+_SYS_ADMIN = 1 << 21
+
+
+def obstacle(file_system: FileSystem) -> str:
+    """Returns the reason why this process cannot mount such an image, or "" if it can."""
+    status = dict(line.split(":", 1) for line in Path("/proc/self/status").read_text().splitlines())
+    is_root = os.geteuid() == 0 and Path("/proc/self/uid_map").read_text().split()[2] == str(2**32 - 1)
+    if not is_root or not int(status["CapEff"], 16) & _SYS_ADMIN or not os.access("/dev/loop-control", os.W_OK):
+        return "mounting needs root and loop devices"
+    return "" if shutil.which(f"mkfs.{file_system}") else f"mkfs.{file_system} is not on PATH"
+
+
+@dataclass(frozen=True)
+class DiskImage:
+    """The image of a directory, stored next to it. Methods raise RackspanError."""
+
+    directory: Path
+
+    @property
+    def file(self) -> Path:
+        return self.directory.with_name(self.directory.name + _SUFFIX)
+
+    @property
+    def fault(self) -> str:
+        """The fault in force: "hung", "failed" or ""."""
+        return self._note.read_text() if self._note.exists() else ""
+
+    @property
+    def _note(self) -> Path:
+        return self.file.with_suffix(".disk-fault")
+
+    def create(self, file_system: FileSystem) -> None:
+        """Moves the directory's contents to a new file system. The node must be stopped."""
+        new, filling = self.file.with_suffix(".disk-new"), self.file.with_suffix(".disk-filling")
+        filling.mkdir(exist_ok=True)
+        try:
+            with new.open("wb") as image:
+                image.truncate(_BYTES)
+            _run(f"mkfs.{file_system}", "-q", new)
+            _run("mount", "-o", "loop", new, filling)
+            try:
+                shutil.rmtree(filling / "lost+found", ignore_errors=True)  # Kafka rejects unknown directories.
+                _run("cp", "-a", f"{self.directory}/.", filling)
+            finally:
+                _run("umount", filling)
+            new.rename(self.file)
+        finally:
+            new.unlink(missing_ok=True)
+            filling.rmdir()
+        shutil.rmtree(self.directory)
+        self.mount()
+
+    def mount(self) -> None:
+        """Mounts the image unless it is mounted."""
+        if not self._device():
+            self.directory.mkdir(exist_ok=True)
+            _run("mount", "-o", "loop", self.file, self.directory)
+            self._note.unlink(missing_ok=True)
+
+    def unmount(self) -> None:
+        """Unmounts the image if it is mounted, which also frees its loop device. The node must have ended."""
+        if self._device():
+            self.thaw()
+            _run("umount", self.directory)
+
+    def freeze(self) -> None:
+        """Blocks every write. A blocked process cannot even be killed before `thaw`."""
+        if not self.fault:
+            self._note.write_text("hung")
+            self._control(_FREEZE)
+
+    def thaw(self) -> None:
+        """Lets writes continue if they are blocked."""
+        if self.fault == "hung":
+            if self._device():
+                self._control(_THAW)
+            self._note.unlink()
+
+    def fail(self) -> None:
+        """Drops everything that is not on the disk yet, and fails all I/O until the image is mounted again."""
+        self.thaw()
+        if not self.fault:
+            self._control(_SHUTDOWN, _WITHOUT_FLUSH)
+            self._note.write_text("failed")
+
+    def _device(self) -> str:
+        """The MAJOR:MINOR of the loop device with which this image is mounted, or ""."""
+        for device in {line.split()[2] for line in Path("/proc/self/mountinfo").read_text().splitlines()}:
+            try:
+                if Path(f"/sys/dev/block/{device}/loop/backing_file").read_text() == f"{self.file.resolve()}\n":
+                    return device
+            except OSError:
+                continue
+        return ""
+
+    def _control(self, request: int, argument: int = 0) -> None:
+        what, do = f"cannot control the disk of {self.directory}", "run `rackspan fault heal` as root"
+        descriptor = os.open(self.directory, os.O_RDONLY)
+        try:
+            # On any other device, the request would stop a file system of the machine.
+            device = os.fstat(descriptor).st_dev
+            if f"{os.major(device)}:{os.minor(device)}" != self._device():
+                raise RackspanError(what, observed=f"{self.file} is not mounted there", do=do)
+            fcntl.ioctl(descriptor, request, struct.pack("I", argument))
+        except OSError as e:
+            if (request, e.errno) != (_THAW, errno.EINVAL):  # It was not frozen.
+                raise RackspanError(what, observed=str(e), do=do) from e
+        finally:
+            os.close(descriptor)
+
+
+def images(cluster_folder: Path, node: str = "*") -> list[DiskImage]:
+    """Returns the images of one node of a cluster, or of all."""
+    return [DiskImage(file.with_suffix("")) for file in sorted(cluster_folder.glob(f"{node}/*{_SUFFIX}"))]
+
+
+def _run(*command: str | Path) -> None:
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    if done.returncode:
+        raise environment_error(
+            f"`{' '.join(map(str, command))}` failed",
+            observed=done.stderr.strip()[-300:],
+            do="run as root, and check that the kernel has this file system and that no process uses the directory",
+        )

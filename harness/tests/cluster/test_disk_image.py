@@ -1,0 +1,64 @@
+"""Disk images lose unflushed data, block writers, and never pass a request on to another file system."""
+
+from __future__ import annotations
+
+import fcntl
+import os
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor, wait
+from pathlib import Path
+
+import pytest
+
+from harness.cluster.disk_image import DiskImage, obstacle
+from harness.common.errors import RackspanError
+from harness.tests.support.limits import STUCK
+
+
+@pytest.fixture(params=["ext4", "xfs"])
+def image(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[DiskImage]:
+    if reason := obstacle(request.param):
+        pytest.skip(reason)
+    made = DiskImage(tmp_path / "the data")
+    made.directory.mkdir()
+    (made.directory / "log").write_text("copied")
+    made.create(request.param)
+    yield made
+    made.unmount()
+    assert not made.directory.is_mount()
+    made.file.unlink()
+
+
+@pytest.mark.variant
+def test_a_failed_disk_rejects_writes_and_keeps_flushed_data(image: DiskImage) -> None:
+    with (image.directory / "log").open("ab", buffering=0) as log:
+        log.write(b" flushed")
+        os.fsync(log.fileno())
+        log.write(b" lost")
+        image.fail()
+        with pytest.raises(OSError, match=r"Input/output|Read-only"):
+            log.write(b" rejected")
+    image.unmount()
+    image.mount()
+    kept = (image.directory / "log").read_text()
+    assert kept.startswith("copied flushed") and "rejected" not in kept and not image.fault
+
+
+@pytest.mark.variant
+def test_a_hung_disk_blocks_writes_until_it_is_thawed(image: DiskImage) -> None:
+    with ThreadPoolExecutor() as pool:
+        image.freeze()
+        try:
+            writing = pool.submit((image.directory / "log").write_text, "late")
+            assert not wait([writing], timeout=0.3).done
+        finally:
+            image.thaw()
+        assert writing.result(STUCK) == len("late")
+
+
+def test_a_directory_without_its_image_gets_no_request(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(fcntl, "ioctl", lambda *_: pytest.fail("the request was sent"))
+    (tmp_path / "data").mkdir()
+    for inject in (DiskImage.fail, DiskImage.freeze):
+        with pytest.raises(RackspanError, match="is not mounted"):
+            inject(DiskImage(tmp_path / "data"))
