@@ -15,7 +15,7 @@ x-node: &node
   CLUSTER_ID: rackspan-compose-try-0
   KAFKA_HEAP_OPTS: -Xmx512m
   KAFKA_PROCESS_ROLES: broker,controller
-  KAFKA_CONTROLLER_QUORUM_VOTERS: 1@a:9093,2@b:9093,3@c:9093
+  RACKSPAN_CONTROLLERS: 1@a:9093,2@b:9093,3@c:9093
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
   KAFKA_INTER_BROKER_LISTENER_NAME: INSIDE
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT
@@ -24,19 +24,19 @@ services:
   a:
     image: *image
     hostname: a
-    environment: {<<: *node, KAFKA_NODE_ID: 1, KAFKA_BROKER_RACK: a, KAFKA_ADVERTISED_LISTENERS: "INSIDE://a:9092,OUTSIDE://localhost:19092"}
+    environment: {<<: *node, KAFKA_NODE_ID: 1, KAFKA_BROKER_RACK: a, KAFKA_ADVERTISED_LISTENERS: "INSIDE://a:9092,CONTROLLER://a:9093,OUTSIDE://localhost:19092"}
     ports: ["127.0.0.1:19092:19092"]
     volumes: ["data-a:/var/lib/kafka/data"]
   b:
     image: *image
     hostname: b
-    environment: {<<: *node, KAFKA_NODE_ID: 2, KAFKA_BROKER_RACK: b, KAFKA_ADVERTISED_LISTENERS: "INSIDE://b:9092,OUTSIDE://localhost:29092"}
+    environment: {<<: *node, KAFKA_NODE_ID: 2, KAFKA_BROKER_RACK: b, KAFKA_ADVERTISED_LISTENERS: "INSIDE://b:9092,CONTROLLER://b:9093,OUTSIDE://localhost:29092"}
     ports: ["127.0.0.1:29092:19092"]
     volumes: ["data-b:/var/lib/kafka/data"]
   c:
     image: *image
     hostname: c
-    environment: {<<: *node, KAFKA_NODE_ID: 3, KAFKA_BROKER_RACK: c, KAFKA_ADVERTISED_LISTENERS: "INSIDE://c:9092,OUTSIDE://localhost:39092"}
+    environment: {<<: *node, KAFKA_NODE_ID: 3, KAFKA_BROKER_RACK: c, KAFKA_ADVERTISED_LISTENERS: "INSIDE://c:9092,CONTROLLER://c:9093,OUTSIDE://localhost:39092"}
     ports: ["127.0.0.1:39092:19092"]
     volumes: ["data-c:/var/lib/kafka/data"]
 volumes: {data-a: {}, data-b: {}, data-c: {}}

@@ -26,6 +26,40 @@ tests:
       - eval_time: 4m
         alertname: RackspanWritesRefused
         exp_alerts: []
+  - name: a log directory is hung
+    interval: 15s
+    input_series:
+      - series: 'kafka_log_LogManager_LogDirectoryHung{job="kafka", node="a1", directory="/data"}'
+        values: '0x4 1x4'
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: RackspanLogDirectoryHung
+        exp_alerts: []
+      - eval_time: 1m30s
+        alertname: RackspanLogDirectoryHung
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kafka, node: a1, directory: /data}
+            exp_annotations:
+              summary: A log directory is hung
+              description: Directory /data of broker a1 completes no writes. Run kafka-racks.sh status.
+              runbook_url: docs/operations/alerts.md#rackspanlogdirectoryhung
+  - name: a log directory has failed
+    interval: 15s
+    input_series:
+      - series: 'kafka_log_LogManager_LogDirectoryOffline{job="kafka", node="a1", directory="/data"}'
+        values: '0x4 1x4'
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: RackspanLogDirectoryFailed
+        exp_alerts: []
+      - eval_time: 1m30s
+        alertname: RackspanLogDirectoryFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka, node: a1, directory: /data}
+            exp_annotations:
+              summary: A log directory has failed
+              description: Directory /data of broker a1 is offline. Replace the disk.
+              runbook_url: docs/operations/alerts.md#rackspanlogdirectoryfailed
   - name: one rack from refusal for fourteen minutes and for sixteen
     interval: 15s
     input_series:

@@ -99,7 +99,7 @@ def test_a_container_without_variables_is_a_node_that_keeps_its_records(engine: 
         run(node, f"echo kept | {kafka.format('producer')}")
         node.stop(timeout=60)
         first = node.logs().decode()
-        assert f"Formatting metadata directory {DATA}" in first and "shut down completed" in first
+        assert f"Formatting dynamic metadata voter directory {DATA}" in first and "shut down completed" in first
         assert "FeatureLevelRecord(name='rackspan.version', featureLevel=3)" in first
         assert node.wait()["StatusCode"] == 143  # by SIGTERM, not by SIGKILL after the time-out
         node.start()

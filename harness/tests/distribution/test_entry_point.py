@@ -161,19 +161,32 @@ def test_paths_of_the_scripts_are_those_of_the_image() -> None:
     assert f"ln -sf {image.ENTRY} {image.RUN}\n" in dockerfile
 
 
+@pytest.mark.variant
 def test_kafka_takes_the_settings_of_the_compose_file(container: Container) -> None:
     """Three nodes that differ in their name; the port of this machine is the one that clients are given."""
     compose = yaml.safe_load((project_root() / "compose.yaml").read_text())
     for number, (name, service) in enumerate(compose["services"].items(), 1):
         given = service["environment"]
         assert (given["KAFKA_NODE_ID"], given["KAFKA_BROKER_RACK"], service["hostname"]) == (number, name, name)
-        assert f"{number}@{name}:9093" in given["KAFKA_CONTROLLER_QUORUM_VOTERS"].split(",")
-        assert given["KAFKA_ADVERTISED_LISTENERS"] == f"INSIDE://{name}:9092,OUTSIDE://localhost:{number}9092"
+        assert f"{number}@{name}:9093" in given["RACKSPAN_CONTROLLERS"].split(",")
+        outside = f"OUTSIDE://localhost:{number}9092"
+        assert given["KAFKA_ADVERTISED_LISTENERS"] == f"INSIDE://{name}:9092,CONTROLLER://{name}:9093,{outside}"
         assert service["ports"] == [f"127.0.0.1:{number}9092:19092"]
         # Compose takes a volume of one letter for a drive of Windows.
         assert service["volumes"] == [f"data-{name}:{image.VOLUMES[1]}"] and f"data-{name}" in compose["volumes"]
     found = container.settings(**{key: str(value) for key, value in given.items()})
     assert (found["broker.rack"], found["node.id"]) == ("c", "3")
+    assert found["controller.quorum.bootstrap.servers"] == "a:9093,b:9093,c:9093"
+    assert "controller.quorum.voters" not in found and not list(container["DATA"].glob("*/*.checkpoint"))
+    assert container.settings(**{key: str(value) for key, value in given.items()}) == found
+
+
+@pytest.mark.parametrize(("controllers", "voters"), [("a:9093", ""), ("2@b:9093", ""), ("1@a:9093", "1@a:9093")])
+def test_an_invalid_list_of_controllers_is_rejected(container: Container, controllers: str, voters: str) -> None:
+    variables = SEVERAL | {"RACKSPAN_CONTROLLERS": controllers, "KAFKA_CONTROLLER_QUORUM_VOTERS": voters}
+    refused = container.start(CLUSTER_ID=ID, **variables)
+    assert refused.returncode == 2 and refused.stderr.startswith("error: RACKSPAN_CONTROLLERS ")
+    assert not list(container["DATA"].iterdir())
 
 
 def test_a_port_without_answers_is_no_health(container: Container) -> None:

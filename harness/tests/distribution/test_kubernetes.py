@@ -104,7 +104,7 @@ def test_selectors_names_and_ports_fit_each_other() -> None:
         claims = {c["metadata"]["name"] for c in found["spec"]["volumeClaimTemplates"]}
         assert {m["name"] for m in container["volumeMounts"]} == claims | {v["name"] for v in spec["volumes"]}
         assert spec["enableServiceLinks"] is False  # a service `kafka` would be a variable KAFKA_PORT
-    voters = named("ConfigMap")["kafka-node"]["data"]["KAFKA_CONTROLLER_QUORUM_VOTERS"].split(",")
+    voters = named("ConfigMap")["kafka-node"]["data"]["RACKSPAN_CONTROLLERS"].split(",")
     pods = range(sets["kafka-controller"]["spec"]["replicas"])
     assert voters == [f"{n}@kafka-controller-{n}.kafka-controllers:9093" for n in pods]
 
@@ -124,10 +124,10 @@ def test_containers_are_those_of_the_image() -> None:
         assert mounts == {"/var/lib/kafka/data", "/tmp", f"{container_image.KAFKA}/logs", "/mnt/shared/config"}
 
 
-def pod_variables(name: str) -> dict[str, str]:
-    """The environment of a StatefulSet's first pod, in the namespace `prod`."""
+def pod_variables(name: str, index: str = "") -> dict[str, str]:
+    """The environment of a StatefulSet's pod, by default the first, in the namespace `prod`."""
     found = named("StatefulSet")[name]
-    index = str(found["spec"].get("ordinals", {}).get("start", 0))
+    index = index or str(found["spec"].get("ordinals", {}).get("start", 0))
     fields = {"metadata.name": f"{name}-{index}", "metadata.labels['apps.kubernetes.io/pod-index']": index}
     fields["metadata.namespace"] = "prod"
     variables = dict(named("ConfigMap")["kafka-node"]["data"])
@@ -138,11 +138,11 @@ def pod_variables(name: str) -> dict[str, str]:
     return variables
 
 
-@pytest.mark.parametrize(("name", "index"), [("kafka-a", "100"), ("kafka-controller", "0")])
+@pytest.mark.parametrize(("name", "index"), [("kafka-a", "100"), ("kafka-controller", "1")])
 def test_kafka_takes_the_settings_of_a_pod(name: str, index: str, tmp_path: Path) -> None:
     """Formats the storage with the variables that the pod has."""
     container = Container(tmp_path)
-    variables = pod_variables(name)
+    variables = pod_variables(name, index)
     assert variables["KAFKA_LOG_DIRS"].startswith("/var/lib/kafka/data/")
     settings = container.settings(**variables | {"KAFKA_LOG_DIRS": str(container["DATA"])})
     assert (settings["node.id"], settings["min.insync.racks"]) == (index, "2")
@@ -168,7 +168,8 @@ def test_a_pod_serves_metrics_and_writes_no_log_file_but_the_gc_log(tmp_path: Pa
     variables = pod_variables("kafka-controller")
     agent = variables["EXTRA_ARGS"].replace("/opt/kafka", str(container.home)).replace("=7071:", f"={metrics}:")
     variables |= {"EXTRA_ARGS": agent, "KAFKA_LOG_DIRS": str(container["DATA"]), "LOG_DIR": str(logs)}
-    variables |= {"KAFKA_CONTROLLER_QUORUM_VOTERS": f"0@{listener}", "KAFKA_LISTENERS": f"CONTROLLER://{listener}"}
+    variables |= {"RACKSPAN_CONTROLLERS": f"0@{listener}", "KAFKA_LISTENERS": f"CONTROLLER://{listener}"}
+    variables["KAFKA_ADVERTISED_LISTENERS"] = variables["KAFKA_LISTENERS"]
     variables |= {f"RACKSPAN_{name}": str(place) for name, place in container.places.items()}
     variables |= {name: os.environ[name] for name in ("PATH", "JAVA_HOME") if name in os.environ}
 

@@ -10,7 +10,11 @@ from harness.common.paths import project_root
 from harness.tests.support.markdown_pages import code_blocks, read, table_rows
 
 _SOURCES = project_root() / "kafka-patch" / "src" / "main"
-_TAGS = {"kafka.cluster:type=Partition": ", topic=t, partition=0", "kafka.server:type=ProduceAcks": ", acks=all"}
+_TAGS = {
+    "kafka.cluster:type=Partition": ", topic=t, partition=0",
+    "kafka.server:type=ProduceAcks": ", acks=all",
+    "kafka.log:type=LogManager": ', logDirectory="/data"',
+}
 _ATTRIBUTES = {"Gauge": "Value", "Meter": "Count", "Histogram": "99thPercentile"}
 
 

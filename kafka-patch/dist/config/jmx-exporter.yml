@@ -4,6 +4,7 @@ lowercaseOutputName: false
 lowercaseOutputLabelNames: true
 includeObjectNames:
   - "kafka.cluster:type=Partition,*"
+  - "kafka.log:type=LogManager,name=LogDirectory*,*"
   - "kafka.server:type=ReplicaManager,*"
   - "kafka.server:type=ProduceAcks,*"
   - "kafka.server:type=BrokerTopicMetrics,*"
@@ -29,6 +30,10 @@ rules:
   - pattern: kafka.server<type=ReplicaManager, name=(\w+)><>Count
     name: kafka_server_ReplicaManager_$1_total
     type: COUNTER
+  - pattern: kafka.log<type=LogManager, name=(LogDirectory\w+), logDirectory="?(.+?)"?><>Value
+    name: kafka_log_LogManager_$1
+    type: GAUGE
+    labels: { directory: "$2" }
   - pattern: kafka.server<type=ProduceAcks, name=RequestsPerSec, acks=(.+)><>Count
     name: kafka_server_ProduceAcks_Requests_total
     type: COUNTER

@@ -2,6 +2,7 @@
 # Starts the node of a container, or runs the command that is given. The storage is formatted when it is new.
 # Settings: server.properties in /mnt/shared/config, else what KAFKA_ variables say (KAFKA_MIN_INSYNC_RACKS is min.insync.racks; __ is _,
 # ___ is -), else the server.properties beside this script. Variables win. kafka.docker.KafkaDockerWrapper of Apache Kafka reads them.
+# RACKSPAN_CONTROLLERS lists all controllers of a dynamic quorum as ID@HOST:PORT,...
 # Environment: CLUSTER_ID; KAFKA_...; what kafka-run-class.sh reads; and the folders RACKSPAN_SETTINGS, RACKSPAN_MOUNTED, RACKSPAN_SECRETS
 # and RACKSPAN_DATA in place of the image's.
 set -euo pipefail
@@ -49,6 +50,41 @@ set_root_level() {
     echo "warning: KAFKA_LOG4J_ROOT_LOGLEVEL has no effect, because $mounted/log4j2.yaml has no Root logger." >&2
   fi
   sed -i -e '/^    Root:$/,/^    [^ R]/{/^      level:/d}' -e "/^    Root:\$/a\\      level: \"$2\"" "$1"
+}
+
+# use_dynamic_quorum: derives the settings of the quorum from the list in `controllers`.
+use_dynamic_quorum() {
+  local entry='[0-9]+@[^,@]+:[0-9]+' metadata
+  [[ $controllers =~ ^$entry(,$entry)*$ ]] ||
+    refuse 2 "RACKSPAN_CONTROLLERS is '$controllers'. List all controllers as ID@HOST:PORT, separated by commas."
+  [ -z "$(value controller.quorum.voters)$(value controller.quorum.bootstrap.servers)" ] ||
+    refuse 2 "RACKSPAN_CONTROLLERS replaces controller.quorum.voters and controller.quorum.bootstrap.servers. Remove those settings."
+  KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=$(sed -E 's/[0-9]+@//g' <<< "$controllers")
+  export KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS
+  if [[ $roles == *controller* ]]; then
+    [[ ,$controllers == *",$(value node.id)@"* ]] ||
+      refuse 2 "RACKSPAN_CONTROLLERS is '$controllers', which lacks this controller's node.id '$(value node.id)'. Add it on all nodes."
+    if [ -z "$(value controller.quorum.auto.join.enable)" ]; then export KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE=true; fi
+    metadata=$(value metadata.log.dir)
+    has_metadata "${metadata:-${folders[0]// /}}" || return 0
+  fi
+  # The data may be that of a static quorum. Kafka ignores this setting when the metadata log names the voters.
+  export KAFKA_CONTROLLER_QUORUM_VOTERS=$controllers
+}
+
+# has_metadata FOLDER: tests for a segment or snapshot of the metadata log that is not empty.
+has_metadata() {
+  local file
+  for file in "$1"/__cluster_metadata-0/*.{log,checkpoint}; do
+    if [ -s "$file" ]; then return 0; fi
+  done
+  return 1
+}
+
+# run_class CLASS ARGUMENTS: runs it in a small JVM, without the ports of the node.
+run_class() {
+  env -u JMX_PORT -u KAFKA_LOG4J_ROOT_LOGLEVEL -u KAFKA_TOOLS_LOG4J_LOGLEVEL KAFKA_JMX_OPTS='' KAFKA_HEAP_OPTS=-Xmx256M KAFKA_LOG4J_OPTS='' \
+    KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1' "$home/bin/kafka-run-class.sh" "$@"
 }
 
 LEVELS='(OFF|FATAL|ERROR|WARN|INFO|DEBUG|TRACE|ALL)'
@@ -119,25 +155,39 @@ for folder in "${folders[@]}"; do
   if [ -f "$folder/meta.properties" ]; then known=$(sed -n 's/^cluster\.id=//p' "$folder/meta.properties" | tr -d '\\'); fi
 done
 
+controllers=${RACKSPAN_CONTROLLERS:-}
+controllers=${controllers// /}
+if [ -z "$controllers$(value controller.quorum.voters)$(value controller.quorum.bootstrap.servers)${KAFKA_PROCESS_ROLES:-}" ] &&
+  [ ! -f "$mounted/server.properties" ]; then
+  controllers=$(value node.id)@localhost:9093
+fi
+if [ -n "$controllers" ]; then use_dynamic_quorum; fi
+
 case ",$roles," in *,broker,*) alone=yes ;; *) alone='' ;; esac
 case ",$roles," in *,controller,*) ;; *) alone='' ;; esac
-case $(value controller.quorum.voters) in *,*) alone='' ;; esac
+voters=${controllers:-$(value controller.quorum.voters)}
+case $voters in *,* | '') alone='' ;; esac
 if [ -z "${CLUSTER_ID:-}" ]; then
   CLUSTER_ID=${known:-${alone:+$TRIAL}}
-  [ -n "$CLUSTER_ID" ] || refuse 2 "CLUSTER_ID is not set, and this node is one of several (process.roles=$roles, controller.quorum.voters=$(
-    value controller.quorum.voters)): nodes of one cluster need the same id. Print one with kafka-storage.sh random-uuid and set it for all of them."
+  [ -n "$CLUSTER_ID" ] || refuse 2 "CLUSTER_ID is not set, and this node is one of several (process.roles=$roles, controllers $voters): \
+nodes of one cluster need the same id. Print one with kafka-storage.sh random-uuid and set it for all of them."
 elif [ -n "$known" ] && [ "$known" != "$CLUSTER_ID" ]; then
   refuse 1 "CLUSTER_ID is $CLUSTER_ID, but the data of this node belongs to cluster $known. Set that id, or start with an empty volume."
 fi
 export CLUSTER_ID
 
-# Writes the settings and formats; in a small JVM, without the agents and ports of the node.
-if ! output=$(env -u JMX_PORT -u KAFKA_LOG4J_ROOT_LOGLEVEL -u KAFKA_TOOLS_LOG4J_LOGLEVEL \
-  KAFKA_JMX_OPTS='' KAFKA_HEAP_OPTS=-Xmx256M KAFKA_OPTS='' KAFKA_LOG4J_OPTS='' KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1' \
-  "$home/bin/kafka-run-class.sh" kafka.docker.KafkaDockerWrapper setup \
+# Writes the settings and formats.
+if ! output=$(KAFKA_OPTS='' run_class kafka.docker.KafkaDockerWrapper setup \
   --default-configs-dir "$home/config" --mounted-configs-dir "$settings/base" --final-configs-dir "$settings" 2>&1); then
   case $known:$output in
-    ?*:*"already formatted"*) output='' ;;
+    [!:]*"already formatted"* | [!:]*--no-initial-controllers*) output='' ;;
+    :*--no-initial-controllers*) # Kafka's wrapper formats only static voters.
+      output=''
+      [ -n "$controllers" ] || echo "warning: without RACKSPAN_CONTROLLERS, this controller can only join an existing quorum." >&2
+      # It keeps KAFKA_OPTS, which may name credentials. It runs in the background, so that SIGTERM ends a wait for other controllers.
+      run_class io.rackspan.quorum.FormatController "$settings/server.properties" "$CLUSTER_ID" "$controllers" &
+      wait $! || refuse 1 "cannot format this controller. Correct the error above."
+      ;;
     *) refuse 1 "cannot prepare this node: $output" ;;
   esac
 fi

@@ -5,7 +5,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {name: kafka-node}
 data:
-  KAFKA_CONTROLLER_QUORUM_VOTERS: 0@kafka-controller-0.kafka-controllers:9093,1@kafka-controller-1.kafka-controllers:9093,2@kafka-controller-2.kafka-controllers:9093
+  RACKSPAN_CONTROLLERS: 0@kafka-controller-0.kafka-controllers:9093,1@kafka-controller-1.kafka-controllers:9093,2@kafka-controller-2.kafka-controllers:9093
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
   KAFKA_LOG_DIRS: /var/lib/kafka/data/log  # Kafka rejects the lost+found directory in a volume's root

@@ -1,4 +1,4 @@
-# Three controllers in three zones. KAFKA_CONTROLLER_QUORUM_VOTERS in cluster.yaml lists them.
+# Three controllers in three zones. RACKSPAN_CONTROLLERS in cluster.yaml lists them.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: kafka-controller, labels: {app.kubernetes.io/name: kafka}}
@@ -33,6 +33,7 @@ spec:
             - {name: KAFKA_NODE_ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
             - {name: KAFKA_PROCESS_ROLES, value: controller}
             - {name: KAFKA_LISTENERS, value: "CONTROLLER://:9093"}
+            - {name: KAFKA_ADVERTISED_LISTENERS, value: "CONTROLLER://$(POD_NAME).kafka-controllers:9093"}
             - {name: KAFKA_HEAP_OPTS, value: "-Xms512m -Xmx512m"}
           resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 1Gi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}

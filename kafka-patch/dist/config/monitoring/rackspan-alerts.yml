@@ -154,6 +154,22 @@ groups:
             The controllers have lost their quorum, or Prometheus cannot reach the active one. Without an active
             controller, leaders and in-sync replicas cannot change.
           runbook_url: docs/operations/alerts.md#rackspannoactivecontroller
+      - alert: RackspanLogDirectoryHung
+        expr: kafka_log_LogManager_LogDirectoryHung > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A log directory is hung
+          description: >-
+            Directory {{ $labels.directory }} of broker {{ $labels.node }} completes no writes. Run kafka-racks.sh status.
+          runbook_url: docs/operations/alerts.md#rackspanlogdirectoryhung
+      - alert: RackspanLogDirectoryFailed
+        expr: kafka_log_LogManager_LogDirectoryOffline > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A log directory has failed
+          description: >-
+            Directory {{ $labels.directory }} of broker {{ $labels.node }} is offline. Replace the disk.
+          runbook_url: docs/operations/alerts.md#rackspanlogdirectoryfailed
       - alert: RackspanControllerMetricsMissing
         expr: |
           group by (job, cluster, namespace) (kafka_server_ReplicaManager_UnderMinRackIsrPartitionCount)

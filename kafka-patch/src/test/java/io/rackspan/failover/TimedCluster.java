@@ -43,6 +43,7 @@ final class TimedCluster implements AutoCloseable {
     /** The brokers that were fenced and the leaders that were elected, in order. */
     final List<Integer> fenced = new ArrayList<>();
     final List<Integer> elected = new ArrayList<>();
+    List<BadDirectory> badDirectories = List.of();
     boolean controllerRuns = true;
     /** Sees each record when it is written. */
     Consumer<ApiMessageAndVersion> observer = record -> { };
@@ -146,6 +147,8 @@ final class TimedCluster implements AutoCloseable {
         if (isConnected && time.milliseconds() - broker.lastHeartbeatMs >= ContactReport.PERIOD_MS) {
             broker.lastHeartbeatMs = time.milliseconds();
             BrokerHeartbeatRequestData heartbeat = broker.heartbeat();
+            failover.review(BadDirectory.into(heartbeat,
+                badDirectories.stream().filter(bad -> bad.broker() == broker.id).toList()));
             controller.heartbeat(heartbeat);
             failover.received(heartbeat);
         }

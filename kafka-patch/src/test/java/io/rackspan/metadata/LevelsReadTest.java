@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** A node that starts takes a snapshot where a stock one in its place must not read the log that it has read. */
 final class LevelsReadTest {
@@ -74,6 +75,21 @@ final class LevelsReadTest {
     @Test
     void alsoWhereItWasRaisedAndLoweredTwice() throws Exception {
         assertEquals(List.of(4L), snapshotsOf(METADATA_VERSION, racks(1), racks(0), racks(1), racks(0)));
+    }
+
+    @Test
+    void everyLoweringIsLeftBehind() throws Exception {
+        for (int from = 1; from <= 3; from++)
+            for (int to = 0; to < from; to++)
+                assertEquals(List.of(3L), snapshotsOf(METADATA_VERSION, racks(from), racks(to), NOTHING));
+        assertEquals(List.of(3L), snapshotsOf(METADATA_VERSION, racks(3), racks(1), racks(2)));
+    }
+
+    @Test
+    void loweringWithinOneDeltaIsNoticed() {
+        MetadataDelta delta = new MetadataDelta.Builder().setImage(MetadataImage.EMPTY).build();
+        List.of(METADATA_VERSION, racks(3), racks(2)).forEach(delta::replay);
+        assertTrue(LevelsRead.isLowered(delta, delta.apply(MetadataImage.EMPTY.provenance())));
     }
 
     @Test

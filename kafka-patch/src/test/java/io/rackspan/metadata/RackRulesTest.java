@@ -75,12 +75,12 @@ final class RackRulesTest {
     @Test
     void theLevelIsGivenUpWhereItIsLoweredTo0() {
         replay(level(1));
-        assertFalse(RackRules.areGivenUp(delta, image));
+        assertFalse(LevelsRead.isLowered(delta, image));
         replay(racks(ConfigResource.Type.BROKER, "", "1"));
-        assertFalse(RackRules.areGivenUp(delta, image));
+        assertFalse(LevelsRead.isLowered(delta, image));
         replay(level(0));
-        assertTrue(RackRules.areGivenUp(delta, image));
+        assertTrue(LevelsRead.isLowered(delta, image));
         replay(racks(ConfigResource.Type.BROKER, "", null));
-        assertFalse(RackRules.areGivenUp(delta, image));
+        assertFalse(LevelsRead.isLowered(delta, image));
     }
 }

@@ -4,8 +4,6 @@ package io.rackspan.metadata;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.FeaturesImage;
-import org.apache.kafka.image.MetadataDelta;
-import org.apache.kafka.image.MetadataImage;
 
 import io.rackspan.common.Degrade;
 import io.rackspan.common.RackspanVersion;
@@ -162,15 +160,6 @@ public final class RackRules {
         Degrade degrade = Degrade.of(topicConfig.get(Degrade.NAME));
         String own = degrade == null ? topicConfig.get(LevelSettings.MIN_RACKS) : degrade.from();
         return number(own == null || own.isEmpty() ? clusterDefaults.get(LevelSettings.MIN_RACKS) : own);
-    }
-
-    /**
-     * True if this change of the metadata lowers the level to 0. A controller that does not support a level ends when it replays it, so
-     * that nodes need a snapshot from then on, in place of the log that has it.
-     */
-    public static boolean areGivenUp(MetadataDelta delta, MetadataImage image) {
-        return delta.featuresDelta() != null && delta.featuresDelta().changes().containsKey(RackspanVersion.FEATURE_NAME) &&
-            RackspanVersion.levelIn(image.features().finalizedVersions()) == 0;
     }
 
     /** An object of these rules alone, to know them again by without keeping the configurations that they hold; null for null. */

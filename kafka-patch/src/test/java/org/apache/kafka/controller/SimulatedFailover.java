@@ -30,6 +30,11 @@ public final class SimulatedFailover {
             managers.replication(), managers.configs()), properties, new FailoverMetrics(), time, events::add);
     }
 
+    /** Precedes the controller's processing of a heartbeat. */
+    public void review(BrokerHeartbeatRequestData heartbeat) {
+        failover.review(heartbeat);
+    }
+
     /** Hands over the report in a heartbeat, and commits what follows from it. */
     public void received(BrokerHeartbeatRequestData heartbeat) {
         failover.received(heartbeat);

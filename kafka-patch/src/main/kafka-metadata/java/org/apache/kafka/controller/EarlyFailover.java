@@ -43,6 +43,7 @@ final class EarlyFailover {
     private final FailoverMetrics metrics;
     private final Time time;
     private final Submit submit;
+    private final BadDisks disks;
     private Term term;
     private long restUntilMs = Long.MIN_VALUE;
 
@@ -53,6 +54,16 @@ final class EarlyFailover {
         this.metrics = metrics;
         this.time = time;
         this.submit = submit;
+        this.disks = new BadDisks(managers, time, submit);
+    }
+
+    BadDisks disks() {
+        return disks;
+    }
+
+    /** See {@link BadDisks#review}. */
+    boolean review(BrokerHeartbeatRequestData heartbeat) {
+        return disks.review(heartbeat, this::settings);
     }
 
     /** Takes note of a heartbeat that the controller has accepted. */
@@ -70,9 +81,7 @@ final class EarlyFailover {
             return ControllerResult.of(List.of(), null);
         }
         Term now = term();
-        FailoverSettings settings = FailoverSettings.of(DynamicSettings.resolve(serverProperties,
-            managers.configs.clusterConfig(), managers.configs.currentControllerConfig()));
-        Reachability view = now.witnesses.observe(managers.brokers.brokerRegistrations().values(), settings, nowMs);
+        Reachability view = now.witnesses.observe(managers.brokers.brokerRegistrations().values(), settings(), nowMs);
         List<ApiMessageAndVersion> records = now.silent.step(view, nowMs);
         if (records.isEmpty()) {
             records = now.isolated.step(view, nowMs);
@@ -84,6 +93,11 @@ final class EarlyFailover {
             submit.accept(this::step);
         }
         return ControllerResult.of(records, null);
+    }
+
+    private FailoverSettings settings() {
+        return FailoverSettings.of(DynamicSettings.resolve(serverProperties,
+            managers.configs.clusterConfig(), managers.configs.currentControllerConfig()));
     }
 
     private Term term() {

@@ -41,6 +41,13 @@ final class LeaderMoves {
             .build().filter(change -> isCleanElection((PartitionChangeRecord) change.message()));
     }
 
+    /** A broker that has only paused must not lose records to an unclean election that its session would prevent. */
+    boolean risksUncleanElection(int broker, List<Integer> leaving, ConfigurationControlManager configs) {
+        return ledBy(broker).stream()
+            .filter(id -> configs.uncleanLeaderElectionEnabledForTopic(partitions.getTopic(id.topicId()).name()))
+            .anyMatch(id -> move(id, leaving, replica -> true).isEmpty());
+    }
+
     private static boolean isCleanElection(PartitionChangeRecord change) {
         return change.leader() >= 0 && change.leaderRecoveryState() != LeaderRecoveryState.RECOVERING.value();
     }

@@ -43,7 +43,8 @@ final class SilentBrokers {
     List<ApiMessageAndVersion> step(Reachability view, long nowMs) {
         List<Integer> candidates = fencing.candidates(view, nowMs);
         List<Integer> silent = candidates.stream().anyMatch(broker -> helpsWrites(broker, view))
-            ? candidates.stream().filter(broker -> !risksUncleanElection(broker, candidates)).toList() : List.of();
+            ? candidates.stream().filter(broker -> !moves.risksUncleanElection(broker, candidates, configs))
+                .toList() : List.of();
         List<ApiMessageAndVersion> records = new ArrayList<>();
         for (int broker : silent) {
             List<TopicIdPartition> led = moves.ledBy(broker);
@@ -71,12 +72,5 @@ final class SilentBrokers {
                 && configs.minInsyncRacks(topic.getKey()) <= racks
                 && partitions.partitionsOf(topic.getValue()).values().stream()
                     .anyMatch(partition -> Replicas.contains(partition.replicas, broker)));
-    }
-
-    /** A broker that has only paused must not lose records to an unclean election that its session would prevent. */
-    private boolean risksUncleanElection(int broker, List<Integer> leaving) {
-        return moves.ledBy(broker).stream()
-            .filter(id -> configs.uncleanLeaderElectionEnabledForTopic(partitions.getTopic(id.topicId()).name()))
-            .anyMatch(id -> moves.move(id, leaving, replica -> true).isEmpty());
     }
 }

@@ -73,6 +73,7 @@ final class AuditVerb implements Verb {
             throw new UsageException("--replication-factor and --max-partitions need --repair FILE.");
         }
         ClusterView view = call.read();
+        NodeWarnings.addQuorum(call, view);
         Set<TopicPartition> reassigning = file == null ? Set.of()
             : call.admin().listPartitionReassignments().reassignments().get().keySet();
         List<String> topics = call.selectedTopics(view).stream().map(Topic::name).toList();
@@ -115,6 +116,7 @@ final class AuditVerb implements Verb {
             document.put("findings", findings.stream().map(AuditVerb::document).toList());
             document.put("similarRacks", similar);
             document.put("weakInternalTopics", WeakInternalTopics.in(view).topics());
+            document.put("warnings", output.warnings());
             if (request.repair != null) {
                 document.put("repair", repair(result));
                 document.put("postponed", plan.postponed());

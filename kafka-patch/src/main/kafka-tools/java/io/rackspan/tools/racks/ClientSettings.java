@@ -30,6 +30,14 @@ final class ClientSettings {
         return connect(options.getString("bootstrap_server"), options.getString("command_config"), overrides);
     }
 
+    /** The settings of a client that {@link #connect} has already accepted. */
+    static AdminClientConfig config(Namespace options) throws UsageException {
+        String file = options.getString("command_config");
+        Properties settings = file == null ? new Properties() : read(file);
+        settings.setProperty(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, options.getString("bootstrap_server"));
+        return new AdminClientConfig(settings);
+    }
+
     /** Creates the client; the file is null without --command-config. Settings that it rejects are usage errors. */
     static Admin connect(String bootstrapServers, String file, Map<String, String> overrides) throws UsageException {
         Properties settings = file == null ? new Properties() : read(file);

@@ -29,6 +29,10 @@ final class Output {
     private static final ObjectMapper MAPPER = new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT)
         .enable(SerializationFeature.WRITE_ENUMS_USING_TO_STRING).disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET);
 
+    /** A problem of a node, which the report or document of the verb includes. */
+    record Warning(String kind, String text) { }
+
+    private final List<Warning> warnings = new ArrayList<>();
     private final PrintStream stream;
     private final boolean json;
     private final boolean verbose;
@@ -59,6 +63,19 @@ final class Output {
         List<String> racks = options.getList("controller_racks");
         return new Output(stream, "json".equals(options.getString("output")), options.getBoolean("verbose"), connection,
             racks == null ? List.of() : racks);
+    }
+
+    void warn(String kind, String text) {
+        warnings.add(new Warning(kind, text));
+    }
+
+    List<Warning> warnings() {
+        return List.copyOf(warnings);
+    }
+
+    /** True if a disk stalls writes that the metadata shows as possible. */
+    boolean hasStalledWrites() {
+        return warnings.stream().anyMatch(warning -> warning.kind.equals(NodeWarnings.STALLED_WRITES));
     }
 
     boolean isVerbose() {

@@ -35,6 +35,12 @@ final class Report {
     Report(Output output, String verdict) {
         this.output = output;
         this.verdict = verdict;
+        List<Output.Warning> warnings = output.warnings();
+        int shown = output.isVerbose() ? warnings.size() : Math.min(NAMES_SHOWN, warnings.size());
+        warnings.subList(0, shown).forEach(warning -> causes.add("Warning: " + warning.text()));
+        if (shown < warnings.size()) {
+            causes.add(count(warnings.size() - shown, "more warning") + "; --verbose shows all.");
+        }
     }
 
     Report cause(String sentence) {

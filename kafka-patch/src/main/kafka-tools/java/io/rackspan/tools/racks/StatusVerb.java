@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks;
 
+import org.apache.kafka.common.errors.TimeoutException;
+
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.Loss;
 import io.rackspan.prediction.Predictor;
@@ -78,7 +80,20 @@ final class StatusVerb implements Verb {
     @Override
     public int run(Invocation call) throws ExecutionException, InterruptedException, UsageException {
         ClusterReader reader = new ClusterReader(call.admin());
-        ClusterView view = call.read(reader);
+        ClusterView view;
+        try {
+            view = call.read(reader);
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof TimeoutException) { // A hung disk can keep a broker from responding.
+                NodeWarnings.addDisks(call);
+                call.output().warnings().stream().filter(warning -> warning.kind().equals(NodeWarnings.STALLED_WRITES))
+                    .forEach(warning -> System.err.println("Warning: " + warning.text()));
+            }
+            throw e;
+        }
+        if (view.level() > 0)
+            NodeWarnings.addDisks(call);
+        NodeWarnings.addQuorum(call, view);
         return run(view, call.selectedTopics(view), reader.unenforced(), call.output());
     }
 
@@ -90,13 +105,17 @@ final class StatusVerb implements Verb {
     static int run(ClusterView view, Collection<Topic> topics, List<String> unenforced, Output output) {
         Losses losses = new Losses(view);
         List<Rows> found = topics.stream().map(topic -> rows(view, losses, topic)).toList();
-        Verdict answer = found.stream().flatMap(rows -> rows.now().stream()).map(Prediction::fine).reduce(Quorum.after(view, Loss.NONE), Verdict::and);
+        Verdict answer = found.stream().flatMap(rows -> rows.now().stream()).map(Prediction::fine).reduce(Quorum.after(view, Loss.NONE), Verdict::and)
+            .and(Verdict.of(!output.hasStalledWrites()));
         int quorum = RackFailures.ofQuorum(view);
         RackFailures all = found.stream().map(Rows::failures).reduce(new RackFailures(quorum, view.racks().size()), RackFailures::and);
-        if (output.isJson())
-            output.json(document(view, found, answer, all, quorum, unenforced));
-        else
+        if (output.isJson()) {
+            Map<String, Object> document = document(view, found, answer, all, quorum, unenforced);
+            document.put("warnings", output.warnings());
+            output.json(document);
+        } else {
             print(view, found, all, unenforced, output);
+        }
         return answer.exitCode();
     }
 

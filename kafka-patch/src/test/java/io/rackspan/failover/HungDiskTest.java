@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.failover;
+
+import io.rackspan.common.FailoverSettings;
+
+import org.junit.jupiter.api.Test;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+/** The conditions under which the controller fences a broker that reports a stalled directory. */
+final class HungDiskTest {
+
+    private static final List<List<Integer>> REPLICAS = List.of(List.of(1, 2, 3));
+
+    /** The brokers that are fenced when brokers 1, 2 and so on report these stalls. */
+    private static List<Integer> fenced(TimedCluster cluster, int... stalledMs) {
+        cluster.badDirectories = new ArrayList<>();
+        for (int index = 0; index < stalledMs.length; index++) {
+            cluster.badDirectories.add(new BadDirectory(index + 1, "/data", stalledMs[index]));
+        }
+        cluster.run(3000);
+        return List.of(1, 2, 3).stream().filter(id -> cluster.controller.registration(id).fenced()).toList();
+    }
+
+    @Test
+    void hungLeaderIsFencedUntilItsDiskResponds() {
+        try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
+            assertEquals(List.of(), fenced(cluster, 4750));
+            assertEquals(List.of(1), fenced(cluster, 5000));
+            assertEquals(List.of(2), cluster.elected);
+            cluster.takeOver(FailoverSettings.DEFAULT);
+            assertEquals(List.of(1), fenced(cluster, 6000));
+            assertEquals(List.of(1), cluster.fenced);
+            assertEquals(List.of(), fenced(cluster));
+        }
+    }
+
+    @Test
+    void nobodyIsFencedWhenAllDisksStall() {
+        try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
+            assertEquals(List.of(), fenced(cluster, 4000, 1000, 1000));
+            assertEquals(List.of(), fenced(cluster, 9000, 6000, 6000));
+        }
+    }
+
+    @Test
+    void failedDirectoryDoesNotFenceItsBroker() {
+        try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
+            assertEquals(List.of(), fenced(cluster, BadDirectory.FAILED));
+        }
+    }
+
+    @Test
+    void settingsOfEarlyFencingApply() {
+        try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
+            cluster.takeOver(FailoverSettings.OFF);
+            assertEquals(List.of(), fenced(cluster, 60_000));
+            cluster.takeOver(new FailoverSettings(true, true, 3000));
+            assertEquals(List.of(), fenced(cluster, 14_000));
+            assertEquals(List.of(1), fenced(cluster, 15_000));
+        }
+    }
+
+    @Test
+    void lowerLevelsAndUnprotectedTopicsKeepTheirLeader() {
+        try (TimedCluster lower = new TimedCluster(2, "abc", REPLICAS, TimedCluster.TWO_RACKS);
+             TimedCluster unprotected = new TimedCluster(3, "abc", REPLICAS, Map.of())) {
+            assertEquals(List.of(), fenced(lower, 60_000));
+            assertEquals(List.of(), fenced(unprotected, 60_000));
+        }
+    }
+}

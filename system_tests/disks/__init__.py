@@ -1,0 +1,1 @@
+"""Disks that hang, fail or are replaced, including those of controllers."""
