@@ -22,6 +22,7 @@ from kpatch import (
     own_files,
     paths,
     prefixes,
+    review,
     series,
     simulation,
     toolchain,
@@ -69,6 +70,10 @@ def _list(up: upstream.Upstream, _: argparse.Namespace) -> None:
         patch = series.parse(name, (paths.PATCHES / name).read_text())
         added, removed = sum(f.added for f in patch.files), sum(f.removed for f in patch.files)
         print(f"{name}\t{patch.trailers.get('Proposal', '')}\t{len(patch.files)} files\t+{added} -{removed}")
+
+
+def _show(up: upstream.Upstream, args: argparse.Namespace) -> None:
+    print(review.show(args.name, up, sources(up), paths.PATCHES), end="")
 
 
 def _build(up: upstream.Upstream, args: argparse.Namespace) -> None:
@@ -246,6 +251,7 @@ def main(argv: list[str] | None = None) -> int:
         "--out", type=Path, default=paths.BUILD / "prefixes"
     )
     command("list", _list, "list the patches with their proposal, files and size")
+    command("show", _show, "show a patch, or all changes to a Kafka file, with context").add_argument("name")
     build = command("build", _build, "compile and assemble the rackspan distribution")
     build.add_argument(
         "--work", action="store_true", help="compile only the changed files of the work tree, and write no archive"

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from kpatch import checks, series, worktree
+from kpatch import checks, review, series, worktree
 from kpatch.errors import KpatchError
 from kpatch.git import git
 from kpatch.upstream import Module, Upstream
@@ -179,3 +179,17 @@ def test_a_stash_and_a_patch_outside_the_series_are_kept(tree: Path, sources: di
     (patches / "mine.patch").touch()
     with pytest.raises(KpatchError, match=r"mine\.patch"):
         worktree.rebuild(tree, patches)
+
+
+def test_a_patch_or_a_file_is_shown_with_context(
+    tree: Path, change: Callable[..., None], sources: dict[str, Path], tmp_path: Path
+) -> None:
+    change()
+    change(old="int c;\n", new="int c;\n    int d;\n", message=MESSAGE.replace("First", "Second"))
+    patches = tmp_path / "patches"
+    worktree.rebuild(tree, patches)
+    assert "     int b;\n+    int c;\n }\n" in review.show("first-change", UP, sources, patches)
+    whole = review.show("A.java", UP, sources, patches)
+    assert whole.startswith("First change\nSecond change\n") and "     int b;\n+    int c;\n+    int d;\n" in whole
+    with pytest.raises(KpatchError, match="first-change"):
+        review.show("frist-change", UP, sources, patches)
