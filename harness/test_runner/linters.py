@@ -16,7 +16,7 @@ from harness.common.progress import Progress
 from harness.distribution.build import gradle
 from harness.upstream_tests.classes import artifacts
 
-EXEMPT = "lint/exempt.txt"
+EXEMPT = "gradle/lint/exempt.txt"
 _SHEBANG = re.compile(rb"#!.*\b(sh|bash|dash|ksh)\b")
 
 
@@ -47,7 +47,7 @@ def _checkstyle(progress: Progress) -> list[str]:
         gradle(["verifyArtifacts"], "download Checkstyle", progress)
     class_path = os.pathsep.join(map(str, _checkstyle_jars()))
     java = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", class_path]
-    return [*java, "com.puppycrawl.tools.checkstyle.Main", "-c", str(project_root() / "lint" / "checkstyle.xml")]
+    return [*java, "com.puppycrawl.tools.checkstyle.Main", "-c", str(project_root() / "gradle/lint/checkstyle.xml")]
 
 
 LINTERS = {

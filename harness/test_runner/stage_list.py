@@ -202,7 +202,7 @@ def _checks_of_text() -> list[ListedStage]:
     both = f"{lint} && cd kafka-patch && {lint}"
     imports = ListedStage("imports", CODE, lambda: ("sh", "-c", both), limit=600)
     python = [ListedStage(name, CODE, partial(_module, *c), limit=600) for name, c in commands.items()]
-    sources = ("lint", "harness", "kafka-patch", "system_tests")
+    sources = ("gradle/lint", "harness", "kafka-patch", "system_tests")
     linters = [
         ListedStage(name, sources, partial(_module, "harness.cli.linters", name), limit=600)
         for name in ("checkstyle", "shellcheck")

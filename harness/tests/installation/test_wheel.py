@@ -21,7 +21,7 @@ from harness.tests.support.tracked_files import tracked
 
 # Files that only a checkout needs. Everything else must be in the wheel.
 CHECKOUT_ONLY = re.compile(
-    r"\.|docs/|lint/|[A-Z]+\.md|rackspan$|Dockerfile|compose\.yaml|requirements\.lock|(\w+|kafka-patch/kpatch)/tests/"
+    r"\.|docs/|[A-Z]+\.md|rackspan$|Dockerfile|compose\.yaml|requirements\.lock|(\w+|kafka-patch/kpatch)/tests/"
 )
 
 
