@@ -170,7 +170,7 @@ def test_a_stage_that_ignores_its_end_is_killed_with_all_that_it_started(tmp_pat
     )
     child += f"os.rename({str(tmp_path / 'new')!r}, {str(tmp_path / 'pid')!r}); time.sleep(600)"
     deaf = "import signal, subprocess, sys, time; signal.signal(signal.SIGTERM, signal.SIG_IGN);"
-    deaf += f"subprocess.run(['sh', '-c', '{sys.executable} -c \"$0\" &', {child!r}]); time.sleep(600)"
+    deaf += f"subprocess.run(['sh', '-c', '\"{sys.executable}\" -c \"$0\" &', {child!r}]); time.sleep(600)"
     reported = Reported()
     stage = Stage("deaf", [sys.executable, "-c", deaf], limit=5, teardown=1)
     assert _counts([stage], tmp_path, reported) == Counts(failed=1)
@@ -189,7 +189,7 @@ def test_what_outlives_its_stage_is_killed_and_named(tmp_path: Path) -> None:
 
 def test_processor_time_counts_that_of_adopted_processes(tmp_path: Path) -> None:
     burn = "import time\nwhile time.process_time() < 0.5: pass"
-    orphan = f"import os, subprocess, sys; subprocess.run(['sh', '-c', '{sys.executable} -c \"$0\" &', {burn!r}])"
+    orphan = f"import os, subprocess, sys; subprocess.run(['sh', '-c', '\"{sys.executable}\" -c \"$0\" &', {burn!r}])"
     (result,) = test_stages.run([Stage("burns", [sys.executable, "-c", orphan])], tmp_path / "logs", Reported())
     assert result.cpu_seconds >= 0.5
 
