@@ -31,81 +31,91 @@ final class EarlyRejoinTest extends StalledFollowerTest {
         accept(1, 2);
     }
 
-    private void catchUp() {
-        pass(2 * ROUND_MS, 2, 3);
-        assertEquals(List.of(), proposed());
-    }
-
-    /** Returns the whole seconds for which both followers fetch until the removed one is back. */
-    private long secondsUntilRejoin() {
-        long passed = 0;
-        for (; proposed().isEmpty() && passed < 2 * RejoinBackoff.MAX_MS; passed += ROUND_MS) {
+    private void rejoin() {
+        fetch(3);
+        accept(1, 2, 3);
+        for (int round = 0; round < 30; round++) { // The usual delay settles
+            broker.produce(-1);
             pass(ROUND_MS, 2, 3);
         }
-        accept(1, 2, 3);
-        return passed / 1_000;
     }
 
-    private void removeAgain() {
+    /** Returns the threshold after which the follower is removed again. */
+    private long nextThresholdMs() {
         broker.produce(-1);
-        pass(5_000, 2);
-        accept(1, 2);
-    }
-
-    @Test
-    void backoffDoublesUpToLimitAndIsForgotten() {
-        List<Long> seconds = new ArrayList<>();
-        for (int removal = 0; removal < 5; removal++) {
-            seconds.add(secondsUntilRejoin());
-            pass(removal == 4 ? RejoinBackoff.CALM_MS : ROUND_MS, 2, 3);
-            removeAgain();
+        long passed = 0;
+        for (; proposed().isEmpty() && passed < 2 * LeaderFixture.REPLICA_LAG_MS; passed += ROUND_MS) {
+            pass(ROUND_MS, 2);
         }
-        seconds.add(secondsUntilRejoin());
-        assertEquals(List.of(5L, 10L, 20L, 40L, 40L, 5L), seconds);
+        accept(1, 2);
+        return passed - ROUND_MS;
     }
 
     @Test
-    void anotherStallRestartsBackoffWithoutDelayingWrites() {
-        pass(4_000, 2, 3);
-        CompletableFuture<PartitionResponse> response = broker.produce(-1);
-        fetch(2);
-        assertEquals(Errors.NONE, error(response));
-        pass(3 * STALL_MS, 2);
-        assertEquals(5, secondsUntilRejoin());
+    void repeatedStallsRaiseThresholdUntilFollowerIsCalm() {
+        List<Long> thresholds = new ArrayList<>();
+        for (int removal = 0; removal < 9; removal++) {
+            rejoin();
+            thresholds.add(nextThresholdMs());
+        }
+        assertEquals(List.of(250L, 500L, 1_000L, 2_000L, 4_000L, 8_000L, 16_000L, 30_000L, 30_000L), thresholds);
+        rejoin();
+        broker.time.sleep(7 * FollowerPace.CALM_MS);
+        assertEquals(250, nextThresholdMs());
     }
 
     @Test
-    void highWatermarkWaitsForRejoinOnlyUntilFollowerStallsAgain() {
-        catchUp();
-        pass(RejoinBackoff.FIRST_MS, 2);
-        CompletableFuture<PartitionResponse> response = broker.produce(-1);
+    void followerThatCaughtUpDuringItsRemovalReturnsWithoutAnotherFetch() {
+        rejoin();
+        stallAllBut(2);
+        fetch(3);
+        accept(1, 2);
+        pass(ROUND_MS);
+        assertEquals(ALL, proposed());
+    }
+
+    @Test
+    void writesDoNotWaitWhileFollowerCatchesUpByItself() {
+        for (int record = 0; record < 100; record++) {
+            broker.produce(1);
+        }
         fetch(2);
-        assertFalse(response.isDone(), "a slower follower could never reach the high watermark");
-        pass(2 * STALL_MS, 2);
-        assertEquals(Errors.NONE, error(response));
+        for (long end = 2; end < broker.logEnd() - 50; end += 2) {
+            CompletableFuture<PartitionResponse> response = broker.produce(-1);
+            broker.fetch(3, end);
+            pass(ROUND_MS, 2);
+            assertEquals(Errors.NONE, error(response));
+        }
+    }
+
+    /** The producer could write two records for each one that the follower copies. */
+    @ParameterizedTest
+    @ValueSource(ints = {2, 20})
+    void slowFollowerSlowsProducerAndReturns(int roundsPerFetch) {
+        long end = 1;
+        for (int round = 1; round < 500 && proposed().isEmpty(); round++) {
+            if (broker.highWatermark() == broker.logEnd()) {
+                broker.produce(-1);
+            }
+            pass(ROUND_MS, 2);
+            if (round > 20 && round % roundsPerFetch == 0) {
+                end = Math.min(broker.logEnd(), end + roundsPerFetch / 2);
+                broker.fetch(3, end);
+            }
+        }
+        assertEquals(ALL, proposed());
     }
 
     @Test
     void followerReplacesAnotherThatStalls() {
-        catchUp();
+        rejoin();
         CompletableFuture<PartitionResponse> response = stallAllBut(3);
-        accept(1, 2, 3);
-        pass(ROUND_MS, 3);
         accept(1, 3);
         assertEquals(Errors.NONE, error(response));
     }
 
     @Test
-    void followerReturnsWithoutFetchWhenIsrBecomesInsufficient() {
-        catchUp();
-        broker.controllerChangesIsr(List.of(1));
-        pass(ROUND_MS);
-        assertEquals(List.of(1, 3), proposed());
-    }
-
-    @Test
-    void followerReturnsWhenMinimumIsRaised() {
-        catchUp();
+    void writesWaitForFollowerWhenMinimumIsRaised() {
         broker.topicConfig("min.insync.racks", "3");
         CompletableFuture<PartitionResponse> response = broker.produce(-1);
         fetch(2, 3);
@@ -114,23 +124,20 @@ final class EarlyRejoinTest extends StalledFollowerTest {
     }
 
     @Test
-    void followerReturnsForReassignment() {
-        catchUp();
-        broker.publish(assignment(1, 3, 4, 2).setAddingReplicas(List.of(4)).setRemovingReplicas(List.of(2)));
-        fetch(3);
-        assertEquals(ALL, proposed());
+    void writesStillWaitForFollowerAfterRemovalIsTurnedOff() {
+        configure("", "replica.early.removal.enable", "false");
+        writesWaitForFollowerWhenMinimumIsRaised();
     }
 
     @Test
     void followerReturnsWhenLevelIsLowered() {
-        catchUp();
         broker.publish(LeaderFixture.level(2));
         fetch(3);
         assertEquals(ALL, proposed());
     }
 
     @Test
-    void restartedFollowerHasNoBackoff() {
+    void restartedFollowerReturns() {
         broker.publish(LeaderFixture.broker(3, "c", 2));
         broker.partition().updateFollowerFetchState(broker.partition().getReplica(3).get(),
             new LogOffsetMetadata(broker.logEnd()), 0, broker.time.milliseconds(), broker.logEnd(), 2);
@@ -182,6 +189,6 @@ final class EarlyRejoinTest extends StalledFollowerTest {
         assertEquals(Errors.NOT_ENOUGH_RACKS_AFTER_APPEND, error(response));
         fetch(3);
         PartitionState state = broker.partition().partitionState();
-        assertTrue(state.maximalIsr().contains(3), "the backoff is not inherited: " + state);
+        assertTrue(state.maximalIsr().contains(3), state.toString());
     }
 }

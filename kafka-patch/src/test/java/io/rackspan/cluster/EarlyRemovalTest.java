@@ -216,6 +216,38 @@ final class EarlyRemovalTest extends StalledFollowerTest {
     }
 
     @Test
+    void slowFollowerStaysUntilItStops() {
+        lead(TWO_RACKS, 1, 2, 3);
+        for (int record = 0; record < 50; record++) {
+            broker.produce(-1);
+        }
+        for (long end = 2; end < 40; end++) {
+            broker.fetch(3, end);
+            pass(4 * ROUND_MS, 2);
+        }
+        assertEquals(List.of(), proposed());
+        pass(2 * ROUND_MS, 2);
+        assertEquals(List.of(1, 2), proposed());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void progressOnAnotherTopicCountsWhilePartitionIsFetched(boolean isFetched) {
+        lead(TWO_RACKS, 1, 2, 3);
+        Partition bulk = broker.addTopic("bulk", List.of(1, 2, 3));
+        broker.produce(-1);
+        for (long end = 1; end < 40; end++) {
+            broker.produceTo(1, AppendOrigin.CLIENT, 0, bulk.topicPartition());
+            broker.fetch(bulk, 3, end);
+            if (isFetched) {
+                broker.fetch(3, 1);
+            }
+            pass(2 * ROUND_MS, 2);
+        }
+        assertEquals(isFetched ? List.of() : List.of(1, 2), proposed());
+    }
+
+    @Test
     void followerHasTimeForFirstFetchOfEpoch() {
         lead(TWO_RACKS, 1, 2, 3);
         broker.publish(broker.electing(1));

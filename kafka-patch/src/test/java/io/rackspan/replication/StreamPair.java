@@ -25,7 +25,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /** The real leader and follower of a stream, joined by queues of serialized messages that the test moves. */
 final class StreamPair implements LeaderStream.Watcher {
 
-    private static final Uuid TOPIC = new Uuid(1, 2);
+    static final Uuid TOPIC = new Uuid(1, 2);
     private static final short VERSION = ApiKeys.FETCH.latestVersion();
 
     /** The follower's copy of a partition. Like Kafka, it appends whatever it is given, even after a gap. */

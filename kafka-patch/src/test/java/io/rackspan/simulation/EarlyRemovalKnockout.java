@@ -11,7 +11,7 @@ import java.util.Map;
 /** Rules of early ISR removal, knocked out by changing what the leader believes. */
 final class EarlyRemovalKnockout {
 
-    private static final long FIRST_BACKOFF_MS = 5_000;
+    private static final long BARRED_MS = 5_000;
 
     private EarlyRemovalKnockout() { }
 
@@ -47,10 +47,10 @@ final class EarlyRemovalKnockout {
         return BrokerRacks.of(own);
     }
 
-    /** True if the broker keeps a follower out of an ISR for its whole backoff, whether or not the ISR needs it. */
+    /** True if the broker keeps a follower out of an ISR for a while, although it has caught up. */
     static boolean bars(World world, Broker broker, int follower) {
         return world.isBroken(Rule.EARLY_RETURN) && broker.replicas.stream()
-            .anyMatch(leader -> leader.removals.hasRemovedWithin(follower, FIRST_BACKOFF_MS));
+            .anyMatch(leader -> leader.removals.hasRemovedWithin(follower, BARRED_MS));
     }
 
     /** Time passes without rounds, as in a pause of every broker. */
@@ -66,22 +66,24 @@ final class EarlyRemovalKnockout {
     /** Erases what a leader remembers about its removed followers. */
     static void forget(World world, HostedReplica leader) {
         boolean forgetsRemoval = world.isBroken(Rule.EARLY_NOT_AWAITED);
-        boolean forgetsBackoff = world.isBroken(Rule.EARLY_BACKOFF);
         boolean forgetsPredecessor = world.isBroken(Rule.EARLY_INHERITED);
-        if (!forgetsRemoval && !forgetsBackoff && !forgetsPredecessor) {
+        if (!forgetsRemoval && !forgetsPredecessor) {
             return;
         }
         for (Object follower : followers(leader)) {
             if (forgetsRemoval) {
                 set(follower, "phase", ((Enum<?>) get(follower, "phase")).getDeclaringClass().getEnumConstants()[0]);
             }
-            if (forgetsBackoff) {
-                set(get(follower, "backoff"), "requiredMs", 0L);
-            }
             if (forgetsPredecessor) {
                 set(follower, "expectedUntilMs", Long.MIN_VALUE);
             }
         }
+    }
+
+    /** The stall threshold of a follower, which its earlier stalls may have raised. */
+    static long thresholdMs(HostedReplica leader, int follower) {
+        int stalls = (Integer) get(((Map<?, ?>) get(leader.broker.rounds().watch, "paces")).get(follower), "stalls");
+        return WatchRounds.THRESHOLD_MS << Math.max(0, stalls - 1);
     }
 
     private static Object[] followers(HostedReplica leader) {

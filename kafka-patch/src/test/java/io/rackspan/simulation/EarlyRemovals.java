@@ -24,6 +24,9 @@ final class EarlyRemovals {
     private static final Set<Errors> SHORTAGES = EnumSet.of(Errors.NOT_ENOUGH_REPLICAS, Errors.NOT_ENOUGH_RACKS,
         Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND, Errors.NOT_ENOUGH_RACKS_AFTER_APPEND);
 
+    private static final long FETCH_GAP_MS = 2_000;
+    private static final long SLOW_WAIT_MS = 5_000;
+
     /** The proposal that removed a follower, and the follower's broker epoch at that time. */
     private record Removal(PendingShrinkIsr proposal, long brokerEpoch, long atMs) { }
 
@@ -35,6 +38,8 @@ final class EarlyRemovals {
     private final Set<Integer> inherited = new HashSet<>();
     /** The replicas for which writes may wait. The leader is not required to notice a change before its next round. */
     private final Set<Integer> awaited = new HashSet<>();
+    /** When followers that still fetched were removed for their lag. Only appended writes may wait for them. */
+    private final Map<Integer, Long> slow = new HashMap<>();
     private SimulatedPartition partition;
     private int leaderEpoch = -1;
     private long epochStartMs;
@@ -93,11 +98,21 @@ final class EarlyRemovals {
         }
     }
 
+    /** Call it before Kafka's periodic check of the ISR. */
+    void beforeLagCheck() {
+        long nowMs = world.time.milliseconds();
+        leader.partition().getOutOfSyncReplicas(SimulatedPartition.LAG_MS).foreach(id -> {
+            long fetchedMs = leader.partition().getReplica((Integer) id).get().stateSnapshot().lastFetchTimeMs();
+            return nowMs - fetchedMs < FETCH_GAP_MS ? slow.put((Integer) id, nowMs) : null;
+        });
+    }
+
     void beforeRound() {
         beforeRound = leader.leads() ? leader.partition().partitionState() : null;
     }
 
     void afterRound() {
+        slow.values().removeIf(atMs -> world.time.milliseconds() - atMs >= SLOW_WAIT_MS);
         note();
         if (partition == null) {
             return;
@@ -157,11 +172,7 @@ final class EarlyRemovals {
     }
 
     boolean mayDeferWrites() {
-        return !awaited.isEmpty();
-    }
-
-    boolean hasRemoved() {
-        return !removed.isEmpty();
+        return !awaited.isEmpty() || !slow.isEmpty();
     }
 
     boolean hasRemovedWithin(int id, long ms) {

@@ -11,9 +11,6 @@ final class Healing {
     /** Heartbeats of each broker that a recovery may take: to be unfenced, to assign its directory, and to report. */
     private static final int HEARTBEATS = 3;
 
-    /** A round in which a follower that was removed early serves its backoff of up to 40 s. */
-    private static final long BACKOFF_STEP_MS = 2_500;
-
     private Healing() { }
 
     /** Repairs, and waits for no longer than a healthy cluster takes. Returns true if the cluster is complete. */
@@ -44,8 +41,7 @@ final class Healing {
             }
             if (round % HEARTBEATS == HEARTBEATS - 1 && world.sets.stream().anyMatch(set -> set.registration().leader < 0))
                 settle(world);
-            boolean isBackingOff = world.sets.stream().anyMatch(set -> set.hosted.stream().anyMatch(replica -> replica.removals.hasRemoved()));
-            world.time.sleep(isBackingOff ? BACKOFF_STEP_MS : 500);
+            world.time.sleep(500);
             world.expire();
         }
         return false;

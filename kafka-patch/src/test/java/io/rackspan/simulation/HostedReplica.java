@@ -150,6 +150,7 @@ final class HostedReplica {
     /** The periodic check of the ISR, if it leads. */
     void checkIsr() {
         if (leads()) {
+            removals.beforeLagCheck();
             ElectableKnockout.proposing(world, partition, id, () -> {
                 partition.maybeShrinkIsr();
                 return null;

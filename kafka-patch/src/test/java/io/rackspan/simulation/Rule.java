@@ -94,8 +94,7 @@ enum Rule {
     EARLY_SLOW_LEADER("the threshold of early removal starts when the other replicas have the append"),
     EARLY_PAUSED_LEADER("a pause of the leader does not count against its followers"),
     EARLY_NOT_AWAITED("the high watermark does not wait for a follower that was removed early"),
-    EARLY_BACKOFF("a follower that was removed early keeps up for a while before it rejoins"),
-    EARLY_RETURN("a follower that was removed early rejoins as soon as the ISR needs it"),
+    EARLY_RETURN("a follower that was removed early rejoins as soon as it has caught up"),
     EARLY_DEFERRED("writes wait while the ISR is insufficient only because of early removal"),
     EARLY_INHERITED("a new leader lets writes wait for followers that its predecessor removed early"),
 

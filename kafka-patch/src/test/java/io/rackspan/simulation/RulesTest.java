@@ -19,7 +19,7 @@ final class RulesTest {
         "ELIGIBLE_KEPT", "LOWER_REFUSED", "FENCED_LEAVE", "STOCK_REFUSED", "QUORUM_TERM", "QUORUM_MEMBERS", "ELECTED_MEMBERS", "UNCLEAN_MEMBERS",
         "SETS_LOWER_REFUSED", "HIGH_WATERMARK_NUMBER", "LEDGER_FIRST", "LOGS_COMPARED", "INTACT_PROVEN", "INTACT_ELECTED", "PINNED", "HAND_OVER",
         "END_OFFSET_ACKNOWLEDGED", "SUCCESSOR_COMPLETE", "EARLY_SPAN", "EARLY_SLOW_LEADER", "EARLY_PAUSED_LEADER", "EARLY_NOT_AWAITED",
-        "EARLY_BACKOFF", "EARLY_RETURN", "EARLY_DEFERRED", "EARLY_INHERITED"})
+        "EARLY_RETURN", "EARLY_DEFERRED", "EARLY_INHERITED"})
     void aRuleThatIsKnockedOutIsMissed(Rule rule) {
         Simulate.Finding finding = Simulate.find(rule, 0, HISTORIES - 1, Peril.SURVIVED);
         assertNotNull(finding, "nothing is violated in " + HISTORIES + " histories without the rule that " + rule.text);

@@ -47,9 +47,10 @@ final class Stalling {
         stalling.checkSlowLeader(first);
         stalling.checkPausedLeader(first);
         stalling.writeWithout(first);
-        stalling.checkBackoff(first);
+        stalling.checkReturn(first);
         int second = stalling.spare(first);
         if (second != NOBODY) {
+            stalling.writeWithout(first);
             // The number of records so far stands in for a random choice
             stalling.loseAnother(second, world.nextRecord() % 3);
         }
@@ -110,15 +111,17 @@ final class Stalling {
         int record = world.nextRecord();
         String answer = leader.writes.produce(record, Writes.ALL);
         world.say(() -> "record " + record + " is written while " + stalled + " stalls: " + answer);
-        if (!holdsInTime(stalled, LIMIT_ROUNDS, () -> set.guarantee.isAcknowledged(record))) {
+        long raisedMs = EarlyRemovalKnockout.thresholdMs(leader, stalled) - WatchRounds.THRESHOLD_MS;
+        int rounds = LIMIT_ROUNDS + (int) (raisedMs / WatchRounds.ROUND_MS);
+        if (!holdsInTime(stalled, rounds, () -> set.guarantee.isAcknowledged(record))) {
             throw new Violation(Violation.Kind.NOT_WRITABLE, "record " + record + " waits for broker " + stalled + ": "
                 + answer + "; " + set.state());
         }
     }
 
-    private void checkBackoff(int removed) {
-        if (holdsInTime(NOBODY, 3, () -> isInSync(removed))) {
-            throw new Violation(Violation.Kind.REJOINED_AT_ONCE, "broker " + removed + ": " + set.state());
+    private void checkReturn(int removed) {
+        if (!holdsInTime(NOBODY, 3, () -> isInSync(removed))) {
+            throw new Violation(Violation.Kind.NOT_REJOINED, "broker " + removed + ": " + set.state());
         }
     }
 

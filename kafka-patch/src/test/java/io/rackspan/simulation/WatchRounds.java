@@ -19,7 +19,8 @@ final class WatchRounds implements Scheduler {
     private Runnable next;
 
     WatchRounds(World world) {
-        watch = new StallWatch(new StallWatch.Settings(true, THRESHOLD_MS, STARTUP_MS), this, world.time, () -> { });
+        var settings = new StallWatch.Settings(true, THRESHOLD_MS, STARTUP_MS, SimulatedPartition.LAG_MS);
+        watch = new StallWatch(settings, this, world.time, () -> { });
     }
 
     /** Lets the time of one round pass on all brokers. Returns false, without doing so, if none has a round due. */

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 
 import scala.Tuple2;
@@ -23,8 +22,9 @@ import scala.Tuple2;
  * have the append that it lacks and meet both minimums. Any ISR shrink is safe, so these rules concern availability:
  *
  * <ul>
- * <li>The high watermark does not wait for a removed follower until it may rejoin.</li>
- * <li>It may rejoin after its {@link RejoinBackoff}, or as soon as the ISR needs it.</li>
+ * <li>Only a follower that makes no progress is stalled. A slow one slows the producers, as in Kafka.</li>
+ * <li>The high watermark does not wait for a removed follower while it {@linkplain FollowerLag#isLagging lags}.</li>
+ * <li>It rejoins as soon as it has reached the high watermark.</li>
  * <li>If the ISR becomes insufficient, but would suffice with the removed followers, writes wait instead of failing.
  *     They are acknowledged only by a sufficient ISR, as always.</li>
  * </ul>
@@ -41,7 +41,7 @@ public final class EarlyRemovalGate {
      * @param act        expands the ISR by {@link #returning}, shrinks it by {@link #stalled}, advances the high
      *                   watermark and checks waiting requests. It is called without any lock.
      */
-    public record Host(IntPredicate isCaughtUp, IntPredicate isAdding, BooleanSupplier isReassigning, Runnable act) { }
+    public record Host(IntPredicate isCaughtUp, IntPredicate isAdding, Runnable act) { }
 
     private static final WatchedFollower[] NOBODY = {};
     private static final Tuple2<Object, Errors> KEEP_WAITING = new Tuple2<>(false, Errors.NONE);
@@ -52,6 +52,7 @@ public final class EarlyRemovalGate {
     private final StallWatch watch;
     private final Time time;
     private final Host host;
+    private final SlowFollowers slow;
     private final Runnable check = this::check;
     private final AtomicBoolean isWatched = new AtomicBoolean();
 
@@ -70,6 +71,11 @@ public final class EarlyRemovalGate {
         this.watch = watch;
         this.time = time;
         this.host = host;
+        this.slow = new SlowFollowers(racks, time);
+    }
+
+    public SlowFollowers slowFollowers() {
+        return slow;
     }
 
     private boolean isInForce() {
@@ -126,10 +132,14 @@ public final class EarlyRemovalGate {
         }
     }
 
-    public void fetched(int id) {
+    /** @param hasAdvanced true if the follower has reported further records */
+    public void fetched(int id, boolean hasAdvanced) {
+        if (hasAdvanced && watch != null) {
+            watch.advanced(id);
+        }
         WatchedFollower follower = find(id);
         if (follower != null) {
-            follower.pace.fetched(watch.clockMs());
+            follower.lag.fetched(watch.clockMs());
             if (follower.lag.isLagging()) {
                 wake();
             }
@@ -151,7 +161,7 @@ public final class EarlyRemovalGate {
 
     /** Times the followers, asks for another round if necessary, and returns true if the partition has to act. */
     private synchronized boolean observe() {
-        boolean isDue = hasDeferredWrites && !(isInsufficient() && sufficesWithRemoved());
+        boolean isDue = hasDeferredWrites && !(isInsufficient() && sufficesWithRemoved(slow.awaited()));
         hasDeferredWrites &= !isDue;
         boolean needsRound = hasDeferredWrites;
         UnifiedLog log = partition.log();
@@ -160,9 +170,6 @@ public final class EarlyRemovalGate {
             for (WatchedFollower follower : followers) {
                 boolean wasLagging = follower.lag.isLagging();
                 needsRound |= observe(follower, log);
-                if (wasLagging && !follower.lag.isLagging()) {
-                    follower.backoff.caughtUp(time.hiResClockMs());
-                }
                 // The high watermark may have been waiting for it to rejoin
                 isDue |= !wasLagging && follower.lag.isLagging() && !isMember(follower.id);
             }
@@ -186,7 +193,11 @@ public final class EarlyRemovalGate {
         }
         long nowMs = watch.clockMs();
         long end = end(follower.id);
+        boolean wasOverdue = lag.isOverdue();
         lag.observe(end >= 0, isMember ? Math.max(end, log.highWatermark()) : end, log.logEndOffset(), nowMs);
+        if (!wasOverdue && lag.isOverdue() && follower.phase() == Phase.REMOVED) {
+            follower.pace.stalled(nowMs); // Otherwise a follower whose every fetch takes too long would never return
+        }
         if (isMember && lag.isAwaited() && !lag.isReplicatedElsewhere() && isReplicated(lag.awaited(), true)) {
             lag.markReplicatedElsewhere(nowMs);
         }
@@ -245,61 +256,46 @@ public final class EarlyRemovalGate {
             && racks.brokerRacks().span(replicas) >= racks.required(racks.declaredRacks());
     }
 
-    /** The removed followers that the ISR needs now. Their next fetch may be half a second away. */
+    /** The removed followers that have caught up. Their next fetch may be half a second away. */
     public synchronized List<Integer> returning() {
         List<Integer> returning = List.of();
+        UnifiedLog log = partition.log();
         for (WatchedFollower follower : followers) {
-            if (follower.phase() == Phase.REMOVED && !follower.lag.isOverdue() && isNeeded(follower)) {
+            if (follower.phase() == Phase.REMOVED && !follower.lag.isOverdue() && log != null
+                    && end(follower.id) >= log.highWatermark()) {
                 returning = with(returning, follower.id);
             }
         }
         return returning;
     }
 
-    private boolean isNeeded(WatchedFollower removed) {
-        for (WatchedFollower other : followers) {
-            if (other.lag.isOverdue() && isMember(other.id) && end(removed.id) >= other.lag.awaited()) {
-                return true;
-            }
-        }
-        return host.isReassigning.getAsBoolean() || gates.elr().holds()
-            || !meetsDeclaredMinimums(partition.state().isr());
-    }
-
-    /** False if this follower, which is outside the ISR, must not join it yet. */
-    public boolean admits(int id) {
-        WatchedFollower follower = find(id);
-        return follower == null || follower.phase() == Phase.ORDINARY || admits(follower);
-    }
-
-    private synchronized boolean admits(WatchedFollower follower) {
-        updatePhases();
-        return follower.phase() != Phase.REMOVED || isNeeded(follower)
-            || !follower.lag.isLagging() && follower.backoff.isOver(time.hiResClockMs());
-    }
-
     /** False if the high watermark must not wait for this follower, which is outside the ISR, to join it. */
     public boolean isWorthWaitingFor(int id) {
         WatchedFollower follower = find(id);
-        return follower == null || follower.phase() == Phase.ORDINARY || !follower.lag.isLagging() && admits(follower);
+        return follower == null || follower.phase() == Phase.ORDINARY || !follower.lag.isLagging();
     }
 
     /** True if a write has to be appended although the ISR is insufficient. Call it with the partition's read lock. */
     public boolean defersRejection() {
-        return followers.length > 0 && isInsufficient() && defer();
+        return followers.length > 0 && isInsufficient() && defer(List.of());
     }
 
-    /** Returns the state of a waiting write, but lets it wait on if only early removal would make it fail. */
+    /** Returns the state of a waiting write, but lets it wait on for a follower that is likely to return. */
     @SuppressWarnings("unchecked") // T is Scala's Boolean, which Java sees as Object
     public <T> Tuple2<T, Errors> deferRejection(Tuple2<T, Errors> state) {
         Errors error = state._2();
         boolean isRejected =
             error == Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND || error == Errors.NOT_ENOUGH_RACKS_AFTER_APPEND;
-        return isRejected && followers.length > 0 && defer() ? (Tuple2<T, Errors>) KEEP_WAITING : state;
+        if (!isRejected || watch == null) {
+            return state;
+        }
+        List<Integer> awaited = slow.awaited();
+        boolean mayReturn = followers.length > 0 || !awaited.isEmpty();
+        return mayReturn && defer(awaited) ? (Tuple2<T, Errors>) KEEP_WAITING : state;
     }
 
-    private synchronized boolean defer() {
-        if (!sufficesWithRemoved()) {
+    private synchronized boolean defer(List<Integer> awaited) {
+        if (!sufficesWithRemoved(awaited)) {
             return false;
         }
         hasDeferredWrites = true;
@@ -312,10 +308,11 @@ public final class EarlyRemovalGate {
         return log != null && (partition.state().isr().size() < partition.minReplicas(log) || racks.isUnder());
     }
 
-    /** True if the ISR that the partition would have without early removal meets the minimums in force. */
-    private boolean sufficesWithRemoved() {
+    /** True if the ISR, the followers that were removed early and these others meet the minimums in force. */
+    private boolean sufficesWithRemoved(List<Integer> others) {
         updatePhases();
         List<Integer> replicas = new ArrayList<>(partition.state().isr());
+        others.stream().filter(id -> !replicas.contains(id)).forEach(replicas::add);
         for (WatchedFollower follower : followers) {
             int id = follower.id;
             if (!replicas.contains(id) && (follower.phase() == Phase.REMOVED && host.isCaughtUp.test(id)
@@ -341,7 +338,7 @@ public final class EarlyRemovalGate {
     private void updatePhases() {
         for (WatchedFollower follower : followers) {
             if (follower.phase() != Phase.ORDINARY) {
-                follower.update(partition.state(), racks.activeEpoch(follower.id), time.hiResClockMs());
+                follower.update(partition.state(), racks.activeEpoch(follower.id));
             }
         }
     }

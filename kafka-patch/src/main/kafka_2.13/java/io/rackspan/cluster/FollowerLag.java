@@ -3,12 +3,15 @@ package io.rackspan.cluster;
 
 /**
  * Times one follower of one partition. Each round of the {@link StallWatch} compares its log end with the leader's. If
- * it is behind, the leader's log end becomes the <em>awaited</em> offset until the follower reports it. Appends and
- * fetches therefore record no times. Guarded by the monitor of {@link EarlyRemovalGate}.
+ * it is behind, the leader's log end becomes the <em>awaited</em> offset until the follower reports it. The follower
+ * is <em>overdue</em> if it makes no progress meanwhile. Guarded by the monitor of {@link EarlyRemovalGate}.
  */
 final class FollowerLag {
 
     private static final long NONE = -1;
+
+    /** After a stall, a follower has this long to catch up by itself. Its pace is judged after a tenth of it. */
+    private static final long CATCH_UP_MS = 10_000;
 
     private final FollowerPace pace;
     private final long startupMs;
@@ -19,12 +22,23 @@ final class FollowerLag {
     private long replicatedSinceMs;
     private boolean awaitsFirstFetch;
     private boolean isOverdue;
+    private long resumedAtMs = NONE;
+    private long resumedBehind;
+    private volatile long fetchedAtMs;
     private volatile boolean isLagging;
 
     FollowerLag(FollowerPace pace, long startupMs, long logEnd) {
         this.pace = pace;
         this.startupMs = startupMs;
         this.seenLogEnd = logEnd;
+    }
+
+    /** Needs no lock. */
+    void fetched(long nowMs) {
+        pace.fetched(nowMs);
+        if (fetchedAtMs != nowMs) {
+            fetchedAtMs = nowMs;
+        }
     }
 
     /**
@@ -35,15 +49,13 @@ final class FollowerLag {
         if (awaited != NONE && awaitsFirstFetch && (hasFetched || end >= awaited)) {
             restart();
         } else if (awaited != NONE && end >= awaited) {
-            pace.sample(delayMs);
-            isLagging = isOverdue;
-            restart();
+            reachedAwaited();
         } else if (hasFetched && end >= logEnd && logEnd > seenLogEnd) {
             pace.sample(0);
         }
         seenLogEnd = logEnd;
         if (end >= logEnd) {
-            isLagging = false;
+            caughtUp();
             return;
         }
         if (awaited == NONE) {
@@ -53,10 +65,36 @@ final class FollowerLag {
             awaitsFirstFetch = !hasFetched;
         }
         delayMs = nowMs - awaitedSinceMs;
-        if (delayMs >= pace.limitMs() + (awaitsFirstFetch ? startupMs : 0) || isSilent(nowMs)) {
-            isOverdue = true;
-            isLagging = true;
+        isOverdue = nowMs - progressAtMs() >= pace.limitMs() || isSilent(nowMs);
+        isLagging = isOverdue || isLagging && isCatchingUp(logEnd - end, nowMs);
+    }
+
+    private void reachedAwaited() {
+        pace.sample(delayMs);
+        if (!isOverdue && delayMs < pace.limitMs()) {
+            caughtUp();
         }
+        restart();
+    }
+
+    /** Partitions take turns in a busy fetcher, so progress on another one counts while this one is fetched too. */
+    private long progressAtMs() {
+        return awaitsFirstFetch ? awaitedSinceMs + startupMs
+            : Math.max(awaitedSinceMs, Math.min(pace.advancedAtMs(), fetchedAtMs + startupMs));
+    }
+
+    private boolean isCatchingUp(long behind, long nowMs) {
+        if (resumedAtMs == NONE) {
+            resumedAtMs = nowMs;
+            resumedBehind = behind;
+        }
+        long elapsedMs = nowMs - resumedAtMs;
+        return elapsedMs < CATCH_UP_MS / 10 || behind <= resumedBehind * (1 - (double) elapsedMs / CATCH_UP_MS);
+    }
+
+    private void caughtUp() {
+        isLagging = false;
+        resumedAtMs = NONE;
     }
 
     /** Forgets the awaited offset. */
@@ -68,7 +106,7 @@ final class FollowerLag {
     /** Forgets the awaited offset and the lag of a follower that is no longer timed. */
     void clear(long logEnd) {
         restart();
-        isLagging = false;
+        caughtUp();
         seenLogEnd = logEnd;
     }
 
@@ -84,12 +122,15 @@ final class FollowerLag {
         return awaited;
     }
 
-    /** True if the follower has exceeded its limit for the awaited offset. */
+    /** True if the follower lacks the awaited offset and has made no progress for its limit. */
     boolean isOverdue() {
         return isOverdue;
     }
 
-    /** True from an overdue offset until the follower reaches a later one in time, or the log end. Needs no lock. */
+    /**
+     * True while the follower is overdue, and then while it catches up by itself. Once it is close, or too slow to
+     * overtake the producers, the high watermark has to wait for it. Needs no lock.
+     */
     boolean isLagging() {
         return isLagging;
     }

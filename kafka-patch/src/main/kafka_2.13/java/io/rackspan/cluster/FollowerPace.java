@@ -4,11 +4,14 @@ package io.rackspan.cluster;
 import java.util.function.Supplier;
 
 /**
- * What a leader has learned about another broker across all partitions: its usual replication delay, and whether it
- * has stopped fetching. Times are those of {@link StallWatch#clockMs}. Only {@link #fetched} is called outside the
- * rounds of the watch.
+ * What a leader has learned about another broker across all partitions: its usual replication delay, when it last made
+ * progress, and how often it has stalled. Times are those of {@link StallWatch#clockMs}. Only {@link #fetched} and
+ * {@link #advanced} are called outside the rounds of the watch.
  */
 final class FollowerPace {
+
+    /** Each period of this length without a stall cancels one earlier stall. */
+    static final long CALM_MS = 60_000;
 
     /** Assumed until the first sample. It covers two round trips of 400 ms. */
     private static final long ASSUMED_DELAY_MS = 375;
@@ -18,11 +21,16 @@ final class FollowerPace {
 
     private static final double SAMPLE_WEIGHT = 0.25;
     private static final long NO_SAMPLE = -1;
+    private static final long NOT_STALLED = Long.MAX_VALUE;
 
     private final Supplier<StallWatch.Settings> settings;
     private double usualDelayMs = ASSUMED_DELAY_MS;
     private boolean isMeasured = false;
     private long slowestSampleMs = NO_SAMPLE;
+    private int stalls = 0;
+    private long stalledAtMs = NOT_STALLED;
+    private long calmSinceRealMs;
+    private volatile long advancedAtMs;
     private volatile long fetchedAtMs;
     private volatile boolean isSuspected = false;
 
@@ -30,11 +38,13 @@ final class FollowerPace {
         this.settings = settings;
     }
 
+    /** Doubles from the second stall on, so that a flapping follower is finally treated as Kafka treats it. */
     long thresholdMs() {
-        return settings.get().thresholdMs();
+        StallWatch.Settings now = settings.get();
+        return Math.max(now.thresholdMs(), Math.min(now.thresholdMs() << Math.max(0, stalls - 1), now.maxLagMs()));
     }
 
-    /** The time after which an append is overdue. A fetch cycle can double the delay of a distant follower. */
+    /** The time without progress after which it is overdue. A fetch cycle can double a distant follower's delay. */
     long limitMs() {
         return thresholdMs() + 2 * (long) usualDelayMs;
     }
@@ -45,12 +55,41 @@ final class FollowerPace {
     }
 
     /** Counts the slowest sample of the round, so that the number of partitions does not matter. */
-    void endRound() {
+    void endRound(long realMs) {
+        countStalls(realMs);
         if (slowestSampleMs != NO_SAMPLE) {
             usualDelayMs += (isMeasured ? SAMPLE_WEIGHT : 1) * (slowestSampleMs - usualDelayMs);
             isMeasured = true;
             slowestSampleMs = NO_SAMPLE;
         }
+    }
+
+    /** A stall counts when it ends, so it counts once, and all of its partitions have the same threshold. */
+    private void countStalls(long realMs) {
+        long calmPeriods = Math.max(0, Math.min(stalls, (realMs - calmSinceRealMs) / CALM_MS));
+        stalls -= (int) calmPeriods;
+        calmSinceRealMs += calmPeriods * CALM_MS;
+        if (advancedAtMs >= stalledAtMs) {
+            stalledAtMs = NOT_STALLED;
+            stalls += thresholdMs() < settings.get().maxLagMs() ? 1 : 0;
+            calmSinceRealMs = realMs;
+        }
+    }
+
+    /** Records that a partition continues without the broker. */
+    void stalled(long nowMs) {
+        stalledAtMs = Math.min(stalledAtMs, nowMs);
+    }
+
+    /** Records that the broker has reported further records of any partition. */
+    void advanced(long nowMs) {
+        if (advancedAtMs != nowMs) {
+            advancedAtMs = nowMs;
+        }
+    }
+
+    long advancedAtMs() {
+        return advancedAtMs;
     }
 
     /** Called for each partition of each fetch, so it avoids writes. */

@@ -43,7 +43,7 @@ public final class QuorumGates {
         this(racks, partition, readLock, quorum, time, changed, null, null);
     }
 
-    /** @param watch null if early removal is turned off; {@code host} is not used then */
+    /** @param watch null in Kafka's own tests; {@code host} is not used then */
     public QuorumGates(RackGates racks, Leadership partition, Lock readLock, AckQuorum quorum, Time time, Runnable changed, StallWatch watch,
                        EarlyRemovalGate.Host host) {
         this.racks = racks;

@@ -45,15 +45,17 @@ public final class StallWatch {
     /**
      * @param thresholdMs the value of replica.early.removal.lag.ms
      * @param startupMs   the time that a follower may need for its first fetch of a leader epoch
+     * @param maxLagMs    the value of replica.lag.time.max.ms
      */
-    public record Settings(boolean isEnabled, long thresholdMs, long startupMs) {
+    public record Settings(boolean isEnabled, long thresholdMs, long startupMs, long maxLagMs) {
 
         /** A follower that learns of an epoch before its leader backs off, and then waits for its previous fetch. */
         static Settings of(AbstractConfig config) {
             long backoffMs = config.getInt("replica.fetch.backoff.ms");
             long waitMs = config.getInt("replica.fetch.wait.max.ms");
             return new Settings(config.getBoolean(EarlyRemovalConfigs.EARLY_REMOVAL_ENABLE),
-                config.getInt(EarlyRemovalConfigs.EARLY_REMOVAL_LAG_MS), 2 * (backoffMs + waitMs));
+                config.getInt(EarlyRemovalConfigs.EARLY_REMOVAL_LAG_MS), 2 * (backoffMs + waitMs),
+                config.getLong("replica.lag.time.max.ms"));
         }
     }
 
@@ -116,6 +118,14 @@ public final class StallWatch {
         return paces.computeIfAbsent(broker, id -> new FollowerPace(this::settings));
     }
 
+    /** A broker has reported further records of a partition, which need not be watched itself. */
+    void advanced(int broker) {
+        FollowerPace pace = paces.get(broker);
+        if (pace != null) {
+            pace.advanced(clockMs);
+        }
+    }
+
     void markRemoval() {
         removalListener.run();
     }
@@ -145,7 +155,7 @@ public final class StallWatch {
                 LOG.warn("Failed to check a partition for stalled followers", e);
             }
         }
-        paces.values().forEach(FollowerPace::endRound);
+        paces.values().forEach(pace -> pace.endRound(time.hiResClockMs()));
         if (endRound()) {
             schedule();
         }

@@ -11,9 +11,9 @@ final class WatchedFollower {
         ORDINARY,
         /** Its early removal has been proposed. */
         PROPOSED,
-        /** Outside the ISR only because of early removal. It has to serve its backoff. */
+        /** Outside the ISR only because of early removal. */
         REMOVED,
-        /** Removed early, and then fenced or restarted. It rejoins as soon as it has caught up. */
+        /** Removed early, and then fenced or restarted. Writes are not deferred for it. */
         RELEASED
     }
 
@@ -23,7 +23,6 @@ final class WatchedFollower {
     final int id;
     final FollowerPace pace;
     final FollowerLag lag;
-    final RejoinBackoff backoff = new RejoinBackoff();
 
     private final StallWatch watch;
     private volatile Phase phase = Phase.ORDINARY;
@@ -46,6 +45,7 @@ final class WatchedFollower {
     void proposed(long brokerEpoch) {
         phase = Phase.PROPOSED;
         proposedBrokerEpoch = brokerEpoch;
+        pace.stalled(watch.clockMs());
     }
 
     /** False shortly after the controller has rejected its removal. */
@@ -54,12 +54,11 @@ final class WatchedFollower {
     }
 
     /** Moves to the phase that matches the partition's state and the broker's current epoch. */
-    void update(PartitionState state, long brokerEpoch, long nowMs) {
+    void update(PartitionState state, long brokerEpoch) {
         boolean isMember = state.isr().contains(id);
         if (phase == Phase.PROPOSED) {
             if (!isMember) {
                 phase = Phase.REMOVED;
-                backoff.removed(nowMs);
                 watch.markRemoval();
             } else if (!state.isInflight()) {
                 phase = Phase.ORDINARY;
@@ -67,11 +66,9 @@ final class WatchedFollower {
             }
         } else if (phase != Phase.ORDINARY && isMember) {
             phase = Phase.ORDINARY;
-            backoff.rejoined(nowMs);
         }
         if (phase == Phase.REMOVED && (brokerEpoch == INACTIVE || brokerEpoch != proposedBrokerEpoch)) {
             phase = Phase.RELEASED;
-            backoff.forget();
         }
     }
 

@@ -5,11 +5,13 @@ import kafka.server.ReplicaManager;
 import kafka.server.ReplicaQuota;
 
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.utils.ThreadUtils;
+import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 
 import com.yammer.metrics.core.Meter;
@@ -90,6 +92,18 @@ public final class FetchStreams {
         byPartition.getOrDefault(key, List.of()).forEach(stream -> stream.appended(key));
     }
 
+    /** Tells the streams of a partition that its high watermark or log start offset may have moved. */
+    public void offsetsMoved(TopicPartition partition) {
+        if (byPartition.isEmpty()) {
+            return;
+        }
+        // Without a selector no consumer reads from a follower, so nobody gains from a response of its own.
+        boolean isUrgent = replicas.config().replicaSelectorClassName().isDefined();
+        PartitionKey key =
+            new PartitionKey(replicas.metadataCache().getTopicId(partition.topic()), partition.partition());
+        byPartition.getOrDefault(key, List.of()).forEach(stream -> stream.offsetsMoved(key, isUrgent));
+    }
+
     /** Stops responding. Reads are not interrupted, because an interrupt closes the log file. */
     public void shutdown() throws InterruptedException {
         executor.shutdown();
@@ -99,7 +113,7 @@ public final class FetchStreams {
     private WaitingFetches open(String connection, int follower) {
         WaitingFetches opened = new WaitingFetches("broker " + follower + " on connection " + connection,
             stream -> new LeaderStream(new ReplicaManagerLogs(replicas, quota, follower), watcher(stream)),
-            executor, stream -> byConnection.remove(connection, stream));
+            executor, Time.SYSTEM, stream -> byConnection.remove(connection, stream));
         WaitingFetches previous = byConnection.put(connection, opened);
         if (previous != null) {
             previous.close();

@@ -20,8 +20,16 @@ interface LeaderLogs {
         }
     }
 
-    /** What an ordinary fetch would return, and the leader's log end offset at {@code timeMs}. */
-    record Result(FetchResponseData.PartitionData data, long logEndOffset, long timeMs) {
+    /**
+     * What an ordinary fetch would return, and the leader's log end offset at {@code timeMs}.
+     *
+     * @param lateBatch see {@link Batches#findLateBatch}
+     */
+    record Result(FetchResponseData.PartitionData data, long logEndOffset, long timeMs, int lateBatch) {
+
+        Result(FetchResponseData.PartitionData data, long logEndOffset, long timeMs) {
+            this(data, logEndOffset, timeMs, 0);
+        }
 
         /** True if the follower has to act before it can get further records. */
         boolean interrupts() {

@@ -42,7 +42,7 @@ final class LeaderStream {
     private final Map<PartitionKey, SentPartition> partitions = new LinkedHashMap<>();
     /** Partitions that may have unsent records, the longest waiting first. */
     private final Set<SentPartition> behind = new LinkedHashSet<>();
-    /** Partitions whose high watermark may have moved. That alone does not trigger a response, as in Kafka. */
+    /** Partitions whose high watermark may have moved. Every response includes them. */
     private final Set<SentPartition> outdated = new LinkedHashSet<>();
     /** Errors and diverging epochs. Their partitions have left the stream. */
     private final Map<TopicIdPartition, FetchResponseData.PartitionData> interruptions = new LinkedHashMap<>();
@@ -73,6 +73,13 @@ final class LeaderStream {
         SentPartition partition = partitions.get(key);
         if (partition != null) {
             behind.add(partition);
+        }
+    }
+
+    synchronized void offsetsMoved(PartitionKey key) {
+        SentPartition partition = partitions.get(key);
+        if (partition != null) {
+            outdated.add(partition);
         }
     }
 
@@ -207,7 +214,7 @@ final class LeaderStream {
 
     private void send(SentPartition partition, long offset, LeaderLogs.Result result, boolean offsets,
                       Map<TopicIdPartition, FetchResponseData.PartitionData> response) {
-        Batches batches = Batches.of(result.data(), offset);
+        Batches batches = Batches.of(result.data(), offset, result.lateBatch());
         if (batches.bytes() > 0 || offsets && partition.hasNewOffsets(result.data())) {
             partition.send(result, batches);
             bytesInFlight += batches.bytes();

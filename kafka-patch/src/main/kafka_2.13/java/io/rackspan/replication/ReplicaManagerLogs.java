@@ -143,12 +143,12 @@ final class ReplicaManagerLogs implements LeaderLogs {
         for (Fetch fetch : positions) {
             results.add(fetch.partition().topic() == null
                 ? new Result(FetchResponse.partitionResponse(fetch.partition(), Errors.UNKNOWN_TOPIC_ID), -1, -1)
-                : result(fetch.partition(), read.next()._2()));
+                : result(fetch.partition(), read.next()._2(), !acknowledge));
         }
         return results;
     }
 
-    private static Result result(TopicIdPartition partition, LogReadResult read) {
+    private Result result(TopicIdPartition partition, LogReadResult read, boolean isSent) {
         FetchResponseData.PartitionData data = new FetchResponseData.PartitionData()
             .setPartitionIndex(partition.partition())
             .setErrorCode(read.error().code())
@@ -157,6 +157,8 @@ final class ReplicaManagerLogs implements LeaderLogs {
             .setLogStartOffset(read.leaderLogStartOffset())
             .setRecords(read.info().records);
         read.divergingEpoch().ifPresent(data::setDivergingEpoch);
-        return new Result(data, read.leaderLogEndOffset(), read.fetchTimeMs());
+        Option<UnifiedLog> log = isSent ? replicas.localLog(partition.topicPartition()) : Option.empty();
+        int lateBatch = log.isEmpty() ? 0 : Batches.findLateBatch(log.get(), read.info());
+        return new Result(data, read.leaderLogEndOffset(), read.fetchTimeMs(), lateBatch);
     }
 }

@@ -78,6 +78,14 @@ public final class StreamConnection implements BlockingSend {
         return sender.toString();
     }
 
+    /** Lets the kernel size the receive buffer from now on. A fixed size cannot be undone, so it reconnects once. */
+    void leaveBufferToKernel() {
+        if (!sender.kernelSizesBuffer().getAndSet(true)) {
+            endStream();
+            client.close(node);
+        }
+    }
+
     /** Times a trivial request on the open connection. */
     long measureRoundTripNanos() {
         long start = System.nanoTime();

@@ -51,6 +51,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
     private final ReplicaQuota quota;
     private final Function0<MetadataVersion> metadataVersion;
     private final Function0<Object> brokerEpoch;
+    private final boolean hasConfiguredBuffer;
 
     private long minRoundTripNanos;
     private boolean wanted;
@@ -64,14 +65,16 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
     public StreamingEndPoint(String logPrefix, StreamConnection connection, FetchSessionHandler session,
                              KafkaConfig config, ReplicaManager replicas, ReplicaQuota quota,
                              Function0<MetadataVersion> metadataVersion, Function0<Object> brokerEpoch) {
-        super(logPrefix, connection, session, config, replicas, quota, metadataVersion, brokerEpoch);
+        super(logPrefix, connection, session, config, replicas, new FollowerQuota(quota, replicas, config.brokerId()),
+            metadataVersion, brokerEpoch);
         this.log = new LogContext(logPrefix).logger(StreamingEndPoint.class);
         this.connection = connection;
         this.config = config;
         this.replicas = replicas;
-        this.quota = quota;
+        this.quota = new FollowerQuota(quota, replicas, config.brokerId());
         this.metadataVersion = metadataVersion;
         this.brokerEpoch = brokerEpoch;
+        this.hasConfiguredBuffer = config.originals().containsKey("replica.socket.receive.buffer.bytes");
     }
 
     @Override
@@ -126,8 +129,12 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         }
         nextReviewNanos = now + REVIEW_NANOS;
         RackRules rules = replicas.metadataCache() == null ? null : replicas.metadataCache().rackRules();
+        boolean hasLevel = rules != null && RackspanVersion.hasPipelining(rules.level());
+        if (hasLevel && !hasConfiguredBuffer) {
+            connection.leaveBufferToKernel();
+        }
         // A stream sends records at once, which would ignore a minimum size.
-        wanted = rules != null && RackspanVersion.hasPipelining(rules.level()) &&
+        wanted = hasLevel &&
             config.getBoolean(PipeliningConfigs.FETCH_STREAM_ENABLE) && config.replicaFetchMinBytes() <= 1 &&
             partitions.stream().anyMatch(partition -> rules.minRacks(partition.topic()) > 1);
         long configured = TimeUnit.MILLISECONDS.toNanos(config.getInt(PipeliningConfigs.FETCH_STREAM_MIN_RTT_MS));

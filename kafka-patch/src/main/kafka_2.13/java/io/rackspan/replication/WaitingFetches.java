@@ -8,6 +8,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchMetadata;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.common.utils.Time;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +34,8 @@ final class WaitingFetches {
     /** A stream without requests for this long is dropped. A follower that is still there then starts a new one. */
     private static final long ABANDONED_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long MIN_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+    /** While records flow, a response without any must leave this many requests for them. */
+    private static final int RESERVED_REQUESTS = 2;
 
     private record Waiting(long arrivedNanos, Consumer<FetchResponse> respond) {
     }
@@ -40,23 +43,34 @@ final class WaitingFetches {
     private final String name;
     private final LeaderStream stream;
     private final ScheduledExecutorService executor;
+    private final Time time;
     private final Consumer<WaitingFetches> onClose;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
     private long nextSequence;
     private long maxWaitNanos;
     private long gapNanos;
-    private long lastRequestNanos = System.nanoTime();
+    private long lastRequestNanos;
+    private long idleFromNanos;
     private boolean closed;
 
-    // Appends use these without the monitor.
+    // Appends and moves of offsets use these without the monitor.
     private final Queue<PartitionKey> appended = new ConcurrentLinkedQueue<>();
+    private final Queue<PartitionKey> moved = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean offsetsScheduled = new AtomicBoolean();
     private final AtomicBoolean scheduled = new AtomicBoolean();
-    private volatile long nextResponseNanos = System.nanoTime();
+    private volatile long nextResponseNanos;
+    private volatile long nextOffsetsNanos;
+    private volatile boolean hasUrgentOffsets;
 
     WaitingFetches(String name, Function<WaitingFetches, LeaderStream> stream, ScheduledExecutorService executor,
-                   Consumer<WaitingFetches> onClose) {
+                   Time time, Consumer<WaitingFetches> onClose) {
         this.name = name;
         this.executor = executor;
+        this.time = time;
+        this.lastRequestNanos = time.nanoseconds();
+        this.idleFromNanos = lastRequestNanos;
+        this.nextResponseNanos = lastRequestNanos;
+        this.nextOffsetsNanos = lastRequestNanos;
         this.onClose = onClose;
         this.stream = stream.apply(this);
     }
@@ -72,7 +86,7 @@ final class WaitingFetches {
      */
     void receive(FetchRequest request, StreamFields.Request fields, Map<Uuid, String> topicNames, Runnable readAhead,
                  Consumer<FetchResponse> respond) {
-        long now = System.nanoTime();
+        long now = time.nanoseconds();
         double share;
         synchronized (stream) {
             if (closed || fields.sequence() != nextSequence++) {
@@ -99,11 +113,21 @@ final class WaitingFetches {
                 // The follower sends no more until it knows that this leader streams.
                 guarded(() -> respond(true));
                 executor.schedule(this::expire, maxWaitNanos, TimeUnit.NANOSECONDS);
-            } else if (stream.hasWork() && System.nanoTime() - nextResponseNanos >= 0) {
+            } else if (stream.hasWork() && time.nanoseconds() - nextResponseNanos >= 0) {
                 guarded(() -> respond(false));
             } else if (stream.hasWork()) {
                 scheduleResponse();
             }
+            scheduleOffsets();
+        }
+    }
+
+    /** Notes that offsets have moved. Unless that is urgent, they wait for the next response. It never blocks. */
+    void offsetsMoved(PartitionKey key, boolean isUrgent) {
+        moved.add(key);
+        if (isUrgent) {
+            hasUrgentOffsets = true;
+            scheduleOffsets();
         }
     }
 
@@ -127,14 +151,14 @@ final class WaitingFetches {
 
     private void scheduleResponse() {
         if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
-            executor.schedule(this::respondIfDue, nextResponseNanos - System.nanoTime(), TimeUnit.NANOSECONDS);
+            executor.schedule(this::respondIfDue, nextResponseNanos - time.nanoseconds(), TimeUnit.NANOSECONDS);
         }
     }
 
     private void respondIfDue() {
         synchronized (stream) {
             scheduled.set(false);
-            if (System.nanoTime() - nextResponseNanos < 0) {
+            if (time.nanoseconds() - nextResponseNanos < 0) {
                 scheduleResponse();
             } else {
                 guarded(() -> respond(false));
@@ -142,9 +166,30 @@ final class WaitingFetches {
         }
     }
 
+    private void scheduleOffsets() {
+        if (hasUrgentOffsets && offsetsScheduled.compareAndSet(false, true)) {
+            executor.schedule(this::sendOffsetsIfDue, nextOffsetsNanos - time.nanoseconds(), TimeUnit.NANOSECONDS);
+        }
+    }
+
+    /** If no request can be spared, the arrival of the next one schedules this again. */
+    private void sendOffsetsIfDue() {
+        synchronized (stream) {
+            offsetsScheduled.set(false);
+            long now = time.nanoseconds();
+            if (now - nextOffsetsNanos < 0) {
+                scheduleOffsets();
+            } else if (hasUrgentOffsets && waiting.size() > (now - idleFromNanos < 0 ? RESERVED_REQUESTS : 0)) {
+                hasUrgentOffsets = false;
+                takeChanges();
+                guarded(() -> stream.nextResponse(true).filter(found -> !found.isEmpty()).ifPresent(this::send));
+            }
+        }
+    }
+
     private void expire() {
         synchronized (stream) {
-            long now = System.nanoTime();
+            long now = time.nanoseconds();
             while (!waiting.isEmpty() && now - waiting.getFirst().arrivedNanos() >= maxWaitNanos) {
                 guarded(() -> respond(true));
             }
@@ -157,10 +202,17 @@ final class WaitingFetches {
         }
     }
 
-    private void respond(boolean always) {
+    private void takeChanges() {
         for (PartitionKey key = appended.poll(); key != null; key = appended.poll()) {
             stream.appended(key);
         }
+        for (PartitionKey key = moved.poll(); key != null; key = moved.poll()) {
+            stream.offsetsMoved(key);
+        }
+    }
+
+    private void respond(boolean always) {
+        takeChanges();
         if (!waiting.isEmpty()) {
             stream.nextResponse(always).ifPresent(this::send);
         }
@@ -169,12 +221,17 @@ final class WaitingFetches {
     private void send(LinkedHashMap<TopicIdPartition, FetchResponseData.PartitionData> partitions) {
         FetchResponse response =
             FetchResponse.of(Errors.NONE, 0, FetchMetadata.INVALID_SESSION_ID, partitions, List.of());
-        long now = System.nanoTime();
+        long now = time.nanoseconds();
         new StreamFields.Response(now - waiting.getFirst().arrivedNanos()).into(response.data());
         waiting.getFirst().respond().accept(response);
         waiting.removeFirst();
         if (!partitions.isEmpty()) {
-            nextResponseNanos = now + gapNanos;
+            nextOffsetsNanos = now + gapNanos;
+            // Offsets alone do not delay the records that follow.
+            if (partitions.values().stream().anyMatch(data -> FetchResponse.recordsSize(data) > 0)) {
+                nextResponseNanos = now + gapNanos;
+                idleFromNanos = now + maxWaitNanos;
+            }
             if (stream.hasWork()) {
                 scheduleResponse();
             }

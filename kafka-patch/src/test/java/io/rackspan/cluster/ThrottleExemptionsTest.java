@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.cluster;
+
+import kafka.server.ReplicaQuota;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.List;
+import java.util.Map;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.mockito.Mockito.mock;
+
+/** Which replicas an exceeded replication quota holds back. */
+final class ThrottleExemptionsTest extends StalledFollowerTest {
+
+    private final ReplicaQuota exceeded = mock(ReplicaQuota.class, call -> true);
+
+    private boolean isThrottled(int id) {
+        return broker.replicas.shouldLeaderThrottle(exceeded, broker.partition(), id);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lag time", "restart", "lower level"})
+    void removedFollowerIsExemptUntil(String end) {
+        lead(TWO_RACKS, 1, 2, 3);
+        stallAllBut(2);
+        Runnable metadata = broker.controllerNotesLate();
+        assertFalse(isThrottled(3));
+        metadata.run();
+        broker.time.sleep(LeaderFixture.REPLICA_LAG_MS - 1);
+        broker.publish(broker.electing(1));
+        assertFalse(isThrottled(3));
+        switch (end) {
+            case "lag time" -> broker.time.sleep(1);
+            case "restart" -> broker.publish(LeaderFixture.broker(3, "c", 2));
+            default -> broker.publish(LeaderFixture.level(2));
+        }
+        assertTrue(isThrottled(3));
+    }
+
+    @Test
+    void newLeaderExemptsFollowerThatWasFenced() {
+        lead(TWO_RACKS, 1, 2, 3);
+        fence(3);
+        broker.publish(broker.electing(-1).setIsr(List.of(1, 2)));
+        broker.publish(broker.electing(1));
+        assertFalse(isThrottled(3));
+    }
+
+    @Test
+    void laggingAndNewReplicasAreThrottled() {
+        lead(TWO_RACKS, 1, 2);
+        broker.produce(1);
+        broker.leaderProposesShrink();
+        accept(1);
+        broker.publish(assignment(1, 2, 3).setAddingReplicas(List.of(3)));
+        assertTrue(isThrottled(2) && isThrottled(3));
+    }
+
+    @Test
+    void clusterThatRequiresOneRackIsUnchanged() {
+        lead(Map.of(), 1, 2, 3);
+        broker.controllerChangesIsr(List.of(1, 2));
+        assertTrue(isThrottled(3));
+    }
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.replication;
+
+import kafka.cluster.Partition;
+import kafka.server.ReplicaManager;
+import kafka.server.ReplicaQuota;
+
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.server.PartitionFetchState;
+import org.apache.kafka.server.ReplicaState;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
+
+final class FollowerPositionsTest {
+
+    private static final TopicPartition NAME = new TopicPartition("t", 0);
+
+    private final FollowerStream stream = new FollowerStream();
+    private final ReplicaManager replicas = mock(ReplicaManager.class);
+    private final Partition partition = mock(Partition.class);
+    private final UnifiedLog log = mock(UnifiedLog.class);
+    private final ReplicaQuota quota = mock(ReplicaQuota.class);
+    private final FollowerPositions positions =
+        new FollowerPositions(stream, replicas, new FollowerQuota(quota, replicas, 2), 1000);
+    private final Map<TopicPartition, PartitionFetchState> first = state(5, 0, ReplicaState.FETCHING);
+
+    private static Map<TopicPartition, PartitionFetchState> state(long offset, long lag, ReplicaState state) {
+        return Map.of(NAME,
+            new PartitionFetchState(Optional.of(Uuid.ONE_UUID), offset, Optional.of(lag), 1, state, Optional.of(1)));
+    }
+
+    @BeforeEach
+    void follow() {
+        when(replicas.localLogOrException(NAME)).thenReturn(log);
+        when(replicas.onlinePartition(NAME)).thenReturn(scala.Option.apply(partition));
+        positions.update(first, false);
+    }
+
+    @Test
+    void logIsLookedUpOnlyAfterChangeOrForReview() {
+        when(log.logStartOffset()).thenReturn(3L);
+        positions.update(first, false);
+        assertEquals(0, stream.positions().get(NAME).logStartOffset);
+        positions.update(first, true);
+        assertEquals(3, stream.positions().get(NAME).logStartOffset);
+        positions.update(state(6, 0, ReplicaState.FETCHING), false);
+        assertEquals(6, stream.positions().get(NAME).fetchOffset);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void removedOrTruncatingPartitionLeavesAndReturns(boolean isRemoved) {
+        positions.update(isRemoved ? Map.of() : state(5, 0, ReplicaState.TRUNCATING), false);
+        assertEquals(Map.of(), stream.positions());
+        positions.update(first, false);
+        assertEquals(Set.of(NAME), stream.positions().keySet());
+    }
+
+    @Test
+    void offlineLogIsReported() {
+        when(replicas.localLogOrException(NAME)).thenThrow(new KafkaStorageException());
+        assertEquals(Set.of(NAME), positions.update(first, true));
+        assertEquals(Map.of(), stream.positions());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, true, false, false", "0, true, false, true", "1, false, false, true", "1, true, true, true"})
+    void quotaHoldsBackLaggingPartitionUnlessExempt(long lag, boolean isExceeded, boolean isExempt, boolean isFetched) {
+        when(quota.isThrottled(NAME)).thenReturn(true);
+        when(quota.isQuotaExceeded()).thenReturn(isExceeded);
+        when(partition.isExemptFromThrottle(2)).thenReturn(isExempt);
+        positions.update(state(5, lag, ReplicaState.FETCHING), false);
+        assertEquals(isFetched, stream.positions().containsKey(NAME));
+    }
+}
