@@ -147,6 +147,25 @@ _PANELS = (
         "Level of rackspan.version", "The lowest and the highest finalized level that the nodes report.", "short",
         ((f"min({_LEVELS})", "lowest"), (f"max({_LEVELS})", "highest")),
     ),
+    _Panel(
+        "Early ISR removal", "Replicas outside the ISR after a stall, and removals per second (level 3).", "short",
+        ((_manager("EarlyRemovedReplicaCount"), "removed by leaders in {{rack}}"),
+         (f"sum({_rate('server_ReplicaManager_EarlyIsrRemovalsPerSec')})", "removals per second")),
+    ),
+    _Panel(
+        "Early failover", "Silent brokers fenced and isolated leaders replaced in 15 minutes (level 3).", "short",
+        ((f"sum(increase({_controller('EarlyFencingCount')}[15m]))", "fenced brokers"),
+         (f"sum(increase({_controller('IsolatedLeaderHandoverCount')}[15m]))", "replaced leaders")),
+    ),
+    _Panel(
+        "Fetch streams", "Streams to distant followers (level 3). Steady starts indicate broken connections.", "short",
+        ((_manager("FetchStreamCount"), "leaders in {{rack}}"),
+         (f"sum({_rate('server_ReplicaManager_FetchStreamStartsPerSec')})", "starts per second")),
+    ),
+    _Panel(
+        "Read-ahead", "Produce requests that did not block their connection while they waited (level 3).", "reqps",
+        ((f"sum by (rack) ({_rate('server_ReplicaManager_ProduceReadAheadsPerSec')})", "leaders in {{rack}}"),),
+    ),
 )  # fmt: skip
 
 # Each variable with the series that supply its values. The first three have no "All", which would add clusters up.

@@ -115,12 +115,22 @@ class Prometheus:
 
     def wait_panels(self, seconds: float = 60) -> None:
         """Waits until every panel of the dashboard has data. Raises WaitTimeout."""
+        self._wait_data("every panel", self.panels(), seconds)
 
+    def wait_lowercase_names(self, seconds: float = 60) -> None:
+        """Waits until every lower-case name of the exporter and the recording rules has data. Raises WaitTimeout."""
+        files = (self._rules.parent / "jmx-exporter.yml", self._rules / "rackspan-lowercase.yml")
+        for file in files:
+            names = re.findall(r"(?:name|record): (kafka_[a-z_]+)\n", file.read_text())
+            assert names, f"{file} has no lower-case names"
+            self._wait_data(f"every lower-case metric of {file.name}", names, seconds)
+
+    def _wait_data(self, what: str, expressions: list[str], seconds: float) -> None:
         def complete() -> bool | Pending:
-            empty = [expression for expression in self.panels() if not self.query(expression)]
+            empty = [expression for expression in expressions if not self.query(expression)]
             return not empty or Pending(f"without data: {empty}")
 
-        wait_for("data in every panel", complete, seconds, every=1)
+        wait_for(f"data in {what}", complete, seconds, every=1)
 
     def _get(self, what: str, **values: str) -> dict[str, Any]:
         url = f"http://{self._address}/api/v1/{what}?{urllib.parse.urlencode(values)}"

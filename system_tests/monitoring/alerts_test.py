@@ -65,6 +65,7 @@ class Alerts(RackTest):
             prometheus.wait_firing(*down, "RackspanWritesRefused", "RackspanClientsRefused")
             prometheus.wait_values('job:kafka_produce_refused:rate1m{error="NOT_ENOUGH_RACKS"} > bool 0', {"1"})
             prometheus.wait_panels()
+            prometheus.wait_lowercase_names()
             kafka.kafka.start(["b1", "c1"])
             kafka.kafka.wait_in_sync()
             prometheus.wait_firing()

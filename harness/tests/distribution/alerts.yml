@@ -315,6 +315,59 @@ tests:
       - eval_time: 9m
         alertname: RackspanSettingNotEnforced
         exp_alerts: []
+  - name: trouble at level 3 on a1, and ordinary events on b1
+    interval: 1m
+    input_series:
+      - series: 'kafka_server_ReplicaManager_EarlyIsrRemovalsPerSec_total{job="kafka", node="a1"}'
+        values: '0+1x10 10x50'
+      - series: 'kafka_server_ReplicaManager_EarlyIsrRemovalsPerSec_total{job="kafka", node="b1"}'
+        values: '0 500x60'
+      - series: 'kafka_controller_KafkaController_EarlyFencingCount{job="kafka", node="a1"}'
+        values: '0x5 1x55'
+      - series: 'kafka_controller_KafkaController_EarlyFencingCount{job="kafka", node="b1"}'
+        values: '3x5 0x55'
+      - series: 'kafka_server_ReplicaManager_FetchStreamStartsPerSec_total{job="kafka", node="a1"}'
+        values: '0+4x10 40x50'
+      - series: 'kafka_server_ReplicaManager_FetchStreamStartsPerSec_total{job="kafka", node="b1"}'
+        values: '0+4x10 40x50'
+      - series: 'kafka_server_ReplicaManager_FetchStreamCount{job="kafka", node="a1"}'
+        values: '2x60'
+      - series: 'kafka_server_ReplicaManager_FetchStreamCount{job="kafka", node="b1"}'
+        values: '20x60'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: RackspanFollowersStall
+        exp_alerts:
+          - exp_labels: {job: kafka, node: a1, severity: warning}
+            exp_annotations:
+              summary: Followers stall repeatedly
+              description: Broker a1 keeps removing stalled followers from its ISRs. Its log names them.
+              runbook_url: docs/operations/alerts.md#rackspanfollowersstall
+      - eval_time: 45m
+        alertname: RackspanFollowersStall
+        exp_alerts: []
+      - eval_time: 10m
+        alertname: RackspanBrokerFencedEarly
+        exp_alerts:
+          - exp_labels: {job: kafka, node: a1, severity: warning}
+            exp_annotations:
+              summary: A silent broker was fenced early
+              description: Controller a1 fenced a broker before its session expired. Its log names the broker.
+              runbook_url: docs/operations/alerts.md#rackspanbrokerfencedearly
+      - eval_time: 45m
+        alertname: RackspanBrokerFencedEarly
+        exp_alerts: []
+      - eval_time: 10m
+        alertname: RackspanFetchStreamsRestart
+        exp_alerts:
+          - exp_labels: {job: kafka, node: a1, severity: warning}
+            exp_annotations:
+              summary: Fetch streams restart repeatedly
+              description: Followers keep restarting their fetch streams from broker a1, which delays writes.
+              runbook_url: docs/operations/alerts.md#rackspanfetchstreamsrestart
+      - eval_time: 45m
+        alertname: RackspanFetchStreamsRestart
+        exp_alerts: []
   - name: recorded series
     interval: 15s
     input_series:

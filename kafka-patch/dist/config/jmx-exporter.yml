@@ -1,5 +1,6 @@
-# Rules for the Prometheus JMX exporter agent. Metrics keep the type and name of their MBean, including the case.
-# The rules and the dashboard in monitoring/ depend on these names.
+# Rules for the Prometheus JMX exporter agent. The first group keeps the case of its MBeans, and the alerts and the
+# dashboard in monitoring/ depend on that. The agent gives a value only one name, so monitoring/rackspan-lowercase.yml
+# adds the lower-case names of that group in Prometheus.
 lowercaseOutputName: false
 lowercaseOutputLabelNames: true
 includeObjectNames:
@@ -15,6 +16,19 @@ includeObjectNames:
   - "kafka.server:type=raft-metrics"
   - "kafka.server:type=MetadataLoader,name=FinalizedLevel,*"
   - "java.lang:type=Memory"
+  - "kafka.server:type=KafkaServer,name=BrokerState"
+  - "kafka.log:type=LogManager,name=OfflineLogDirectoryCount"
+  - "kafka.log:type=Log,name=Size,*"
+  - "kafka.log:type=LogCleaner,name=DeadThreadCount"
+  - "kafka.controller:type=ControllerStats,name=UncleanLeaderElectionsPerSec"
+  - "kafka.server:type=ReplicaFetcherManager,name=MaxLag,*"
+  - "kafka.server:type=ReplicaFetcherManager,name=FailedPartitionsCount,*"
+  - "kafka.server:type=KafkaRequestHandlerPool,name=RequestHandlerAvgIdlePercent"
+  - "kafka.network:type=SocketServer,name=NetworkProcessorAvgIdlePercent"
+  - "kafka.network:type=RequestChannel,name=RequestQueueSize"
+  - "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=Produce"
+  - "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=FetchConsumer"
+  - "kafka.network:type=RequestMetrics,name=TotalTimeMs,request=FetchFollower"
 rules:
   - pattern: kafka.cluster<type=Partition, name=(\w+), topic=(.+), partition=(\d+)><>Value
     name: kafka_cluster_Partition_$1
@@ -82,3 +96,41 @@ rules:
   - pattern: java.lang<type=Memory><HeapMemoryUsage>used
     name: jvm_heap_used_bytes
     type: GAUGE
+  # Further metrics of stock Kafka, with lower-case names.
+  - pattern: kafka.server<type=KafkaServer, name=BrokerState><>Value
+    name: kafka_server_kafkaserver_brokerstate
+    type: GAUGE
+  - pattern: kafka.log<type=LogManager, name=OfflineLogDirectoryCount><>Value
+    name: kafka_log_logmanager_offlinelogdirectorycount
+    type: GAUGE
+  - pattern: kafka.log<type=Log, name=Size, topic=(.+), partition=(\d+)><>Value
+    name: kafka_log_log_size
+    type: GAUGE
+    labels: { topic: "$1", partition: "$2" }
+  - pattern: kafka.log<type=LogCleaner, name=DeadThreadCount><>Value
+    name: kafka_log_logcleaner_deadthreadcount
+    type: GAUGE
+  - pattern: kafka.controller<type=ControllerStats, name=UncleanLeaderElectionsPerSec><>Count
+    name: kafka_controller_controllerstats_uncleanleaderelections_total
+    type: COUNTER
+  - pattern: kafka.server<type=ReplicaFetcherManager, name=MaxLag, clientId=(\w+)><>Value
+    name: kafka_server_replicafetchermanager_maxlag
+    type: GAUGE
+    labels: { clientid: "$1" }
+  - pattern: kafka.server<type=ReplicaFetcherManager, name=FailedPartitionsCount, clientId=(\w+)><>Value
+    name: kafka_server_replicafetchermanager_failedpartitionscount
+    type: GAUGE
+    labels: { clientid: "$1" }
+  - pattern: kafka.server<type=KafkaRequestHandlerPool, name=RequestHandlerAvgIdlePercent><>OneMinuteRate
+    name: kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent
+    type: GAUGE
+  - pattern: kafka.network<type=SocketServer, name=NetworkProcessorAvgIdlePercent><>Value
+    name: kafka_network_socketserver_networkprocessoravgidle_percent
+    type: GAUGE
+  - pattern: kafka.network<type=RequestChannel, name=RequestQueueSize><>Value
+    name: kafka_network_requestchannel_requestqueuesize
+    type: GAUGE
+  - pattern: kafka.network<type=RequestMetrics, name=TotalTimeMs, request=(\w+)><>(\d+)thPercentile
+    name: kafka_network_requestmetrics_totaltimems
+    type: GAUGE
+    labels: { request: "$1", quantile: "0.$2" }

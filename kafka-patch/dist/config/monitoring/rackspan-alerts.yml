@@ -197,3 +197,31 @@ groups:
           description: >-
             Only some nodes report level {{ $value }}, so at least one node is not following the metadata log.
           runbook_url: docs/operations/alerts.md#rackspanlevelmismatch
+      # A removal counts once for each partition, so the rule counts the scrapes in which the counter moved.
+      - alert: RackspanFollowersStall
+        expr: changes(kafka_server_ReplicaManager_EarlyIsrRemovalsPerSec_total[30m]) >= 4
+        labels: {severity: warning}
+        annotations:
+          summary: Followers stall repeatedly
+          description: >-
+            Broker {{ $labels.node }} keeps removing stalled followers from its ISRs. Its log names them.
+          runbook_url: docs/operations/alerts.md#rackspanfollowersstall
+      - alert: RackspanBrokerFencedEarly
+        expr: increase(kafka_controller_KafkaController_EarlyFencingCount[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A silent broker was fenced early
+          description: >-
+            Controller {{ $labels.node }} fenced a broker before its session expired. Its log names the broker.
+          runbook_url: docs/operations/alerts.md#rackspanbrokerfencedearly
+      # A rolling restart starts each stream once or twice.
+      - alert: RackspanFetchStreamsRestart
+        expr: |
+          increase(kafka_server_ReplicaManager_FetchStreamStartsPerSec_total[30m])
+          > 10 + 5 * max_over_time(kafka_server_ReplicaManager_FetchStreamCount[30m])
+        labels: {severity: warning}
+        annotations:
+          summary: Fetch streams restart repeatedly
+          description: >-
+            Followers keep restarting their fetch streams from broker {{ $labels.node }}, which delays writes.
+          runbook_url: docs/operations/alerts.md#rackspanfetchstreamsrestart
