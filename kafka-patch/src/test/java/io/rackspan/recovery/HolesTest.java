@@ -130,6 +130,20 @@ final class HolesTest extends LogOnDisk {
     }
 
     @ParameterizedTest
+    @CsvSource({"101, 0, -1", "101, 1, 101", "1, 0, 1"})
+    void nodeWithAnEmptiedMetadataLogForgetsAnotherLeader(int leader, int batches, int expected) throws IOException {
+        name = "__cluster_metadata-0";
+        writeThreeSegments();
+        crash();
+        keepBatches(0, batches);
+        Files.writeString(directory.resolve("meta.properties"), "node.id=1\n");
+        String state = "{\"leaderId\":%s,\"leaderEpoch\":4,\"votedId\":101}";
+        Path file = Files.writeString(directory.resolve(name).resolve("quorum-state"), state.formatted(leader));
+        log = load(false);
+        assertEquals(state.formatted(expected), Files.readString(file));
+    }
+
+    @ParameterizedTest
     @CsvSource({"5, 4", "6, 9"})
     void metadataLogEndsBeforeAHoleThatNoSnapshotCovers(long snapshot, long expectedEnd) throws IOException {
         name = "__cluster_metadata-0";

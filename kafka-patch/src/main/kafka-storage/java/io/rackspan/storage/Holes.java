@@ -118,6 +118,9 @@ public final class Holes {
             if (hole.isPresent()) {
                 cut(log, hole.get(), UnifiedLog::truncateTo);
             }
+            if (log.logEndOffset() == 0) {
+                QuorumStateFile.forgetLeader(log.dir().toPath());
+            }
         }
         return log;
     }
