@@ -33,7 +33,7 @@ def main(argv: list[str] | None = None) -> int:
         type=location,
         metavar="RUN",
         help="run folder, a path or a URL; or a file with the output of kafka-producer-perf-test.sh or a result of the "
-        "OpenMessaging Benchmark",
+        "OpenMessaging Benchmark, or a folder of such files",
     )
     report.add_argument(
         "--out", required=True, type=location, help="folder for report.html, report.json, tables, counts"
@@ -132,8 +132,9 @@ def _run(options: argparse.Namespace) -> int:
     if options.verb == "gates":
         gate_file.load(options.file)
         return OK
-    if options.verb == "report" and (summaries := files.summary_files(options.runs)):
-        return _report_summaries(summaries, options)
+    ignored: list[str] = []
+    if options.verb == "report" and (summaries := files.summary_files(options.runs, ignored)):
+        return _report_summaries(summaries, ignored, options)
     required = options.gate and gate_file.load(options.gate)
     from spark_analysis.report import gates
 
@@ -155,7 +156,7 @@ def _run(options: argparse.Namespace) -> int:
     return OK
 
 
-def _report_summaries(paths: list[Path], options: argparse.Namespace) -> int:
+def _report_summaries(paths: list[Path], ignored: list[str], options: argparse.Namespace) -> int:
     """Writes the report on the summaries of other tools, and prints its headline and path."""
     if given := [f"--{name}" for name in ("gate", "master") if getattr(options, name)]:
         raise AnalysisError(
@@ -164,7 +165,7 @@ def _report_summaries(paths: list[Path], options: argparse.Namespace) -> int:
             do=f"leave out {given[0]}, or pass run folders",
             code=USAGE,
         )
-    document = comparison.build(files.read(paths))
+    document = comparison.build(files.read(paths), ignored)
     print(*document["headline"], summary_page.write(document, options.out), sep="\n")
     return OK
 

@@ -116,8 +116,9 @@ def write_report(
     if not done.entries:
         raise AnalysisError(
             "no report was written",
-            observed=f"none of {len(paths)} folder{'' if len(paths) == 1 else 's'} could be read",
-            do="see the errors above, and pass run folders",
+            observed=f"none of {len(paths)} folder{'' if len(paths) == 1 else 's'} could be read: "
+            + "; ".join(f"{e.what} ({' '.join(e.observed.split())})" for e in done.skipped),
+            do="; ".join(dict.fromkeys(e.do for e in done.skipped)) or "pass run folders",
             code=max((e.code for e in done.skipped), default=FAILED),
         )
     made = document.made(done.skipped, done.work)

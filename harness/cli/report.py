@@ -55,7 +55,7 @@ def report(
         typer.Argument(
             metavar="FOLDER",
             help="Run folders, as paths or URLs (s3a://BUCKET/FOLDER). Or files to compare with the first one: the "
-            "output of kafka-producer-perf-test.sh, or JSON results of the OpenMessaging Benchmark.",
+            "output of kafka-producer-perf-test.sh, JSON results of the OpenMessaging Benchmark, or folders of them.",
             show_default="the newest benchmark or campaign",
         ),
     ] = None,
@@ -94,12 +94,12 @@ def report(
             observed=f"{len(runs)} run folder(s) and --from-counts {from_counts}",
             do="pass either run folders or --from-counts",
         )
-    # Files are the summaries of other tools, which the analysis reads without Spark.
-    summaries = any(Path(run).is_file() for run in runs or ()) and not any(map(_is_folder, runs or ()))
+    # Other files and folders are the summaries of other tools, which the analysis reads without Spark.
+    summaries = not any(map(_is_run, runs or ())) and any(Path(run).exists() for run in runs or ())
     if summaries and into:
         raise usage_error(
             "--into cannot be used with the summaries of other tools",
-            observed="they have no counts to save beside the document",
+            observed="no argument is a run folder, so there are no counts to save beside the document",
             do=f"leave out --into, and copy the tables from {TABLES}",
         )
     if gate:
@@ -127,8 +127,8 @@ def report(
         raise made.missed
 
 
-def _is_folder(run: str) -> bool:
-    return is_url(run) or Path(run).is_dir()
+def _is_run(run: str) -> bool:
+    return is_url(run) or Path(run, "events.jsonl").exists()
 
 
 def prepare_object_store(runs: Sequence[str], progress: Progress) -> None:
@@ -228,11 +228,11 @@ def analyse(runs: Sequence[Path | str], to: Path, progress: Progress, gate: Path
     """Runs the analysis on run folders, with a file of gates or none. Raises RackspanError with what it reported."""
 
     def failure(done: Finished) -> RackspanError:
-        return (done.code == Exit.USAGE and _error(done.reported, Exit.USAGE)) or RackspanError(
-            "the analysis failed",
-            observed="\n".join(done.reported[-20:]) or "no output",
-            do="pass complete run folders",
-            code=_code(done),
+        error = _failure("the run folders", done)
+        if done.code == Exit.USAGE:
+            return error
+        return RackspanError(
+            f"the analysis failed: {error.what}", observed=error.observed, do=error.do, code=error.code
         )
 
     # All reports share one cache: a later report on several runs reuses what a benchmark's own has computed.
@@ -250,7 +250,9 @@ def recompute(counts: Path, to: Path, progress: Progress, gate: Path | None = No
 
 def _compare_summaries(files: Sequence[str], to: Path, progress: Progress, gate: Path | None) -> Analysis:
     arguments = ["report", *(str(Path(file).absolute()) for file in files), "--out", str(to.absolute())]
-    return _analysed(arguments, gate, progress, f"report on {len(files)} file(s)", partial(_failure, "the files"))
+    return _analysed(
+        arguments, gate, progress, f"report on {len(files)} file(s) or folder(s)", partial(_failure, "the files")
+    )
 
 
 def _failure(source: str, done: Finished) -> RackspanError:

@@ -18,7 +18,8 @@ from spark_analysis.checker.observed import Observed, ended_early
 from spark_analysis.checker.scatter import Task, tasks
 from spark_analysis.checker.transactions import Reads
 from spark_analysis.errors import UNKNOWN, AnalysisError
-from spark_analysis.input.folders import check_table, parts, read_folder, reading
+from spark_analysis.input.expected_tables import expected_tables
+from spark_analysis.input.folders import check_table, parts, read_folder, reading, require_table
 from spark_analysis.locations import Location, location, parquet
 
 LARGE = ("acks", "replicas", "polls")
@@ -237,7 +238,13 @@ def read_history(path: Location) -> History:
     code 4.
     """
     folder = read_folder(path)
+    expected = expected_tables(folder.manifest, folder.events)
+    # The observer leaves no note, but it writes both tables.
+    if any(parts(path, name) for name in ("polls", "watermarks")):
+        expected |= dict.fromkeys(("polls", "watermarks"), "the run had an observer")
     for name in (*LARGE, *SMALL):
+        if name in expected:
+            require_table(path, name, expected[name])
         check_table(path, name)
     small = {name: [row for file in parts(path, name) for row in _rows(file)] for name in SMALL}
     files = {name: [str(file.absolute()) for file in parts(path, name)] for name in LARGE}

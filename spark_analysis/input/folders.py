@@ -15,8 +15,9 @@ import pyarrow.parquet as pq
 
 from spark_analysis.errors import ENVIRONMENT, AnalysisError
 from spark_analysis.input import schemas
+from spark_analysis.input.expected_tables import expected_tables
 from spark_analysis.input.older_versions import upgraded
-from spark_analysis.locations import Location, below, files, fingerprint, in_object_store, parquet
+from spark_analysis.locations import Location, below, files, fingerprint, parquet
 
 NEEDED = ("acks", "reads", "metrics", "fetches")
 # Older run folders lack these tables; one without them is complete.
@@ -60,6 +61,9 @@ def read_folder(path: Location) -> Folder:
     events = schemas.check_events(path, _lines(path / layout["events"]))
     events = upgraded(events, manifest["schema_version"])
     _check_clock(path, manifest, events)
+    for name, evidence in expected_tables(manifest, events).items():
+        if name in (*NEEDED, *OPTIONAL):
+            require_table(path, name, evidence)
     tables = [*NEEDED, *(name for name in OPTIONAL if (path / name).is_dir())]
     return Folder(path, manifest, events, {name: check_table(path, name) for name in tables})
 
@@ -96,18 +100,19 @@ def parts(path: Location, name: str) -> list[Location]:
     return files(path / name, "*.parquet")
 
 
-def check_table(path: Location, name: str) -> int:
-    """Number of rows of a table. Raises AnalysisError for a missing folder, a file cut short, or other columns.
-
-    An object store has no empty folders: there a table without rows is missing.
-    """
-    if not (in_object_store(path) or (path / name).is_dir()):
+def require_table(path: Location, name: str, evidence: str) -> None:
+    """Raises AnalysisError (exit code 4) if the folder of a table that should have rows is missing."""
+    if not (path / name).is_dir():
         raise AnalysisError(
             f"{path} is not a complete run folder",
-            observed=f"no folder {name}",
-            do="pass a run folder, not one of its subfolders",
+            observed=f"no folder {name}, although {evidence}",
+            do="copy the run folder again, with all of its Parquet files",
             code=ENVIRONMENT,
         )
+
+
+def check_table(path: Location, name: str) -> int:
+    """Number of rows of a table, 0 without its folder. Raises AnalysisError for a file cut short or other columns."""
     rows = 0
     for file in parts(path, name):
         try:

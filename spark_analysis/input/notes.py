@@ -58,6 +58,14 @@ class _ReadBack(_Read):
     isolation: str | None = None
 
 
+class _Setup(_Read):
+    topic: str
+    label: str
+    stock: bool
+    settings: dict[str, Any]
+    producers: list[str]
+
+
 class _ObserverFailed(_Read):
     topic: str
     error: str
@@ -117,6 +125,7 @@ class _Block(_Read):
     cpu_own: float | None = None
     rtt_off: float | None = None
     brokers_cpu_s: float | None = None
+    compression_rate: float | None = None
     isr: Int32 | None = None
     stalls: Int32 | None = None
     swaps: Int32 | None = None
@@ -165,6 +174,7 @@ _NOTES: dict[str, type[_Read]] = {
     "observer-failed": _ObserverFailed,
     "degrades": _Degrades,
     "ledger": _Ledger,
+    "setup": _Setup,
     "transactions": _Transactions,
 }
 

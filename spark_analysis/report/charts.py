@@ -6,6 +6,7 @@ import html
 import io
 import re
 import statistics
+import warnings
 import zlib
 from collections.abc import Sequence
 from typing import Any
@@ -33,6 +34,7 @@ GOOD, SECOND = SERIES[0], SERIES[1]
 _ROLES = {"candidate": GOOD, "baseline": SECOND, "least": SERIES[3], "control": SERIES[7], "stock": SERIES[4]}
 STYLE: Any = {
     "svg.fonttype": "none",
+    "text.parse_math": False,
     "font.family": "sans-serif",
     "font.size": 10,
     "text.color": INK,
@@ -60,7 +62,7 @@ def outage(data: dict[str, Any], name: str) -> str:
         end = max(data["seconds"], width)
         span = span_within(series["span"], end)
         stock = series.get("stock", [])
-        heights = [*([1.6] if stock else []), 3, 2.4, *([1.1] if span else [])]
+        heights = [*([3] if stock else []), 3, 2.4, *([1.1] if span else [])]
         figure, axes = plt.subplots(
             len(heights), 1, figsize=(10, 1.05 * sum(heights)), sharex=True, gridspec_kw={"height_ratios": heights}
         )
@@ -72,7 +74,7 @@ def outage(data: dict[str, Any], name: str) -> str:
             _span(ours[2], span)
         if stock:
             _fates(axes[0], stock, names, width)
-            axes[0].set_title("stock Kafka, same faults: records of one producer")
+            axes[0].set_title(f"stock Kafka, same faults: records of {data.get('stock_producers', 1)} producer(s)")
             for axis in ours:
                 axis.set_title(f"Rackspan: {axis.get_title('left')}")
         for axis in axes:
@@ -243,9 +245,13 @@ def log_ms(axis: Any) -> None:
     axis.yaxis.set_minor_formatter(lambda value, _: "")
 
 
-def svg(figure: Any, title: str) -> str:
+def svg(figure: Any, title: str, variant: str = "") -> str:
     out = io.StringIO()
-    figure.savefig(out, format="svg", transparent=True, bbox_inches="tight", metadata={"Date": None, "Creator": None})
+    with warnings.catch_warnings():
+        warnings.filterwarnings("ignore", "Glyph .* missing")  # the browser draws the text, with its own fonts
+        figure.savefig(
+            out, format="svg", transparent=True, bbox_inches="tight", metadata={"Date": None, "Creator": None}
+        )
     plt.close(figure)
     text = out.getvalue()
     text = text[text.index("<svg") :]
@@ -254,7 +260,7 @@ def svg(figure: Any, title: str) -> str:
     text = re.sub(r'<svg ([^>]*?)width="[^"]*"', r"<svg \1", text, count=1)
     text = text.replace("<svg ", f'<svg role="img" aria-label="{html.escape(title)}" ', 1)
     # Names inside the file must be unique on a page that holds several pictures.
-    salt = f"c{zlib.crc32(title.encode()):x}"
+    salt = f"c{zlib.crc32((title + variant).encode()):x}"
     for colour, variable in VARIABLES.items():
         text = text.replace(colour, variable)
     text = re.sub(r'(\bid="|href="#|url\(#)', rf"\g<1>{salt}-", text)

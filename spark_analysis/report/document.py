@@ -12,13 +12,14 @@ import pyarrow as pa
 from spark_analysis.errors import AnalysisError
 from spark_analysis.input import schemas
 from spark_analysis.report import first_screen, outage, outage_raw, words
-from spark_analysis.report.benchmark import page_section
+from spark_analysis.report.benchmark import conditions, page_section
 from spark_analysis.report.benchmark import raw as bench_raw
 from spark_analysis.report.benchmark.headline import headline, promises
 from spark_analysis.report.benchmark.raw import BENCH, Raw
 from spark_analysis.report.benchmark.trials import over_trials
 from spark_analysis.report.benchmark.warnings import bench_warnings
 from spark_analysis.report.outage_raw import OutageRaw
+from spark_analysis.report.questions import questions
 from spark_analysis.report.section import Section
 
 _SHOWN = ("run_id", "name", "kind", "state", "failure", "seed", "spec", "versions", "patches", "host")
@@ -51,6 +52,7 @@ def assembled(parts: list[dict[str, Any]], made: Mapping[str, Any]) -> dict[str,
     return {
         **{name: made[name] for name in ("schema_version", "made_at", "spark")},
         "verdict": first_screen.verdict(parts, len(made["skipped"])),
+        "questions": questions(parts),
         "headline": headline(parts),
         "promises": promises(parts),
         "modes": first_screen.modes(parts, trials),
@@ -79,11 +81,12 @@ def part(raw: Raw | OutageRaw) -> Section:
         if (e["kind"], e["name"]) == ("note", "producer")
     ]
     found["outage"], found["bench"] = None, None
-    found["warnings"] = _warnings(raw)
+    found["warnings"] = _warnings(raw) + [f"{raw.id}: {text}" for text in found["spec"].get("warnings", [])]
     if isinstance(raw, Raw):
         measured = page_section.section(raw)
         found["bench"] = measured.data
         found["findings"] = words.bench_findings(measured.data)
+        found["findings"] += conditions.findings(found["spec"], measured.data["compression"])
         found["warnings"] += bench_warnings(raw.id, measured.data)
         return Section(found, measured.tables)
     timed = outage.section(raw)

@@ -42,6 +42,11 @@ def verdict(parts: Sequence[dict[str, Any]], skipped: int = 0) -> dict[str, str]
     gaps = [gap for part in parts if part["outage"] for gap in unchecked(part)]
     gaps += [f"{skipped} folder{'' if skipped == 1 else 's'} skipped"] if skipped else []
     measured = ", ".join(part["name"] for part in parts if not part["outage"])
+    if on_stock := sum(row["lost"] for data in outages for row in data.get("on_stock", [])):
+        ours = "Data loss on Rackspan was only partly checked" if gaps else "Rackspan lost no acknowledged record"
+        others = "; ".join(filter(None, [*gaps, measured]))
+        text = f"{ours}; stock Kafka lost {words.records(on_stock)}." + (f" Not checked: {others}." if others else "")
+        return _verdict(UNKNOWN if gaps else KEPT, text)
     if not gaps and measured:
         checked = ", ".join(part["name"] for part in parts if part["outage"])
         return _verdict(
@@ -112,7 +117,12 @@ def _mode(name: str, mode: dict[str, Any], runs: list[dict[str, Any]]) -> list[d
             "run": name,
             "mode": mode["label"],
             "part": part,
-            "survives": survives(mode["acks"], topic_settings(runs[0]["workload"], mode), mode.get("level")),
+            "survives": survives(
+                mode["acks"],
+                topic_settings(runs[0]["workload"], mode),
+                mode.get("level"),
+                mode.get("replicas_by_rack", ()),
+            ),
             "acknowledged": _range(rows("success", part=part), "rate", itemgetter("percent")),
             "latencies": [
                 _range(rows("pooled", part=part, per_thousand=q), "value_us", words.latency) for q in _QUANTILES

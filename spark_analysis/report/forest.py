@@ -16,20 +16,20 @@ from spark_analysis.report.charts import GOOD, GRID, INK, SECOND, SERIES, SHADE,
 _BAD, _OPEN = SERIES[2], SERIES[7]
 _COLOURS = {"✓": GOOD, "✗": _BAD}
 _SHAPES = {"✓": "o", "✗": "X"}
-_WIDTH, _LINE = 4.8, 0.19  # inches: of the plot, which also fits a phone, and of a line of text
-_COLUMNS = 62  # characters in a line
+WIDE, NARROW, _LINE = 10.5, 3.8, 0.19  # inches: of the plot on a desktop and on a phone, and of a line of text
+_COLUMNS = 13  # characters in an inch
 _STRIP, _GAP = 1.3, 0.6  # heights, in lines
 
 
-def forest(rows: Sequence[dict[str, Any]], name: str) -> str:
+def forest(rows: Sequence[dict[str, Any]], name: str, width: float = WIDE) -> str:
     """The SVG text; empty without a finite ratio. Rows are those of first_screen.ratios."""
     drawn = [row for row in rows if math.isfinite(row["estimate"]) and row["estimate"] > 0]
     if not drawn:
         return ""
-    labels = [_label(row) for row in drawn]
+    labels = [_label(row, int(width * _COLUMNS)) for row in drawn]
     height = sum(len(lines) + _STRIP + _GAP for lines in labels)
     with plt.rc_context({**STYLE, "svg.hashsalt": name, "axes.grid": False}):
-        figure = plt.figure(figsize=(_WIDTH, _LINE * height))
+        figure = plt.figure(figsize=(width, _LINE * height))
         axis = figure.add_axes((0, 0, 1, 1))
         low, high = _limits(drawn)
         ticks = _ticks(low, high)
@@ -37,7 +37,7 @@ def forest(rows: Sequence[dict[str, Any]], name: str) -> str:
         for row, lines in zip(drawn, labels, strict=True):
             for line in lines:
                 top += 1
-                axis.text(0, top - 0.2, line, transform=axis.get_yaxis_transform(), parse_math=False)
+                axis.text(0, top - 0.2, line, transform=axis.get_yaxis_transform())
             _strip(axis, top + _GAP / 2, row, (low, high), ticks)
             top += _STRIP + _GAP
         axis.set_xscale("log")
@@ -48,13 +48,13 @@ def forest(rows: Sequence[dict[str, Any]], name: str) -> str:
         axis.set_xticks(ticks, [f"{t:g}" for t in ticks])
         axis.xaxis.set_minor_locator(NullLocator())
         axis.set_xlabel("ratio (log scale); below 1 is lower than the baseline")
-        return svg(figure, f"Ratios of {name}: " + "; ".join(map(_text, drawn)))
+        return svg(figure, f"Ratios of {name}: " + "; ".join(map(_text, drawn)), variant=str(width))
 
 
-def _label(row: dict[str, Any]) -> list[str]:
+def _label(row: dict[str, Any], columns: int) -> list[str]:
     """The lines above a row's strip: what is compared, then the result."""
     result = _text(row).removeprefix(f"{row['what']}: ")
-    return [*textwrap.wrap(f"{row['mark']} {row['run']}: {row['what']}", _COLUMNS), *textwrap.wrap(result, _COLUMNS)]
+    return [*textwrap.wrap(f"{row['mark']} {row['run']}: {row['what']}", columns), *textwrap.wrap(result, columns)]
 
 
 def _ticks(low: float, high: float) -> list[float]:
@@ -82,7 +82,7 @@ def _strip(axis: Any, top: float, row: dict[str, Any], limits: tuple[float, floa
 
 def _text(row: dict[str, Any]) -> str:
     span = f" ({words.span(row)})" if row["low"] is not None else ""
-    return f"{row['what']}: {words.number(row['estimate'])}{span}, {row['verdict']}"
+    return f"{row['what']}: {words.number(row['estimate'])}{span}, {words.verdict(row['verdict'])}"
 
 
 def _limits(rows: Sequence[dict[str, Any]]) -> tuple[float, float]:

@@ -92,9 +92,8 @@ def _in_run(gate: Gate, run: dict[str, Any]) -> Iterator[GateResult]:
         else:
             yield found
     elif gate.of == "invalid":
-        yield _bounded(
-            gate, name, len(run["bench"]["invalid"]), f"of {len(run['bench']['blocks'])} measured periods invalid"
-        )
+        invalid = [*run["bench"]["invalid"], *run["bench"].get("noisy", [])]
+        yield _bounded(gate, name, len(invalid), f"of {len(run['bench']['blocks'])} measured periods invalid")
     elif gate.of == "goal":
         for row in run["bench"]["goals"]:
             if row["id"] == gate.goal:

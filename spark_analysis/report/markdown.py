@@ -15,7 +15,8 @@ _MACHINE = {"cpus": "{} CPUs", "kernel": "Linux {}"}
 def summary(document: dict[str, Any]) -> str:
     """One section a run; every number is one of the document."""
     verdict = document["verdict"]
-    first = [f"{verdict['mark']} {verdict['text']}", *document["headline"]]
+    first = [question["answer"] for question in document.get("questions", [])]
+    first += [f"{verdict['mark']} {verdict['text']}", *document["headline"]]
     parts = ["\n".join(f"- **{sentence}**" for sentence in first)]
     parts += ["\n".join(f"- {line}" for line in document["promises"]), _modes(document["modes"])]
     parts += [_skipped(document["skipped"])]
@@ -66,7 +67,7 @@ def _ratios(data: dict[str, Any]) -> str:
     rows = []
     for r in data["ratios"]:
         mode = words.labelled(r["mode"], r["part"])
-        numbers = [words.number(r["estimate"]), words.span(r), r["rounds"], r["verdict"]]
+        numbers = [words.number(r["estimate"]), words.span(r), r["rounds"], words.verdict(r["verdict"])]
         rows.append([mode, words.percentile(r["per_thousand"]), *numbers])
     return table(["mode / baseline", "percentile", "ratio", "95 % interval", "rounds", "verdict"], rows) if rows else ""
 
@@ -84,7 +85,15 @@ def _trials(goals: Sequence[dict[str, Any]]) -> str:
 def _goal(row: dict[str, Any]) -> list[object]:
     limits = [f"{row['sign']}{row[name]}" for name in ("goal", "floor")]
     numbers = [row["theory"], *limits, words.number(row["estimate"])]
-    return [row["id"], row["what"], *numbers, words.span(row), words.noise(row), row["rounds"], row["verdict"]]
+    return [
+        row["id"],
+        row["what"],
+        *numbers,
+        words.span(row),
+        words.noise(row),
+        row["rounds"],
+        words.verdict(row["verdict"]),
+    ]
 
 
 def _steps(knee: dict[str, Any]) -> str:

@@ -7,7 +7,7 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from spark_analysis.report import stock_comparison, timeline, words
+from spark_analysis.report import site_loss, stock_comparison, timeline, words
 from spark_analysis.report.outage_raw import OutageRaw
 from spark_analysis.report.section import Section, summed
 
@@ -34,16 +34,28 @@ def section(raw: OutageRaw) -> Section:
             "span": [{"at_s": float(r["second"]), "least": r["least"], "most": r["most"]} for r in raw.racks],
         },
     }
-    if names := stock_comparison.note(raw.events):
+    on_stock = stock_comparison.producers(raw.events)
+    if setups := site_loss.compared(raw):
+        data |= {"setups": setups, "summary": "", "durability": _of_rackspan(data["durability"], on_stock)}
+    elif names := stock_comparison.note(raw.events):
         data["stock"] = stock_comparison.faults(segments, raw.waits, names)
         data["summary"] += f" {stock_comparison.summary(data['stock'])}"
-        data["series"] |= _by_cluster(raw.fates, names["producer"])
+        data["series"] |= _by_cluster(raw.fates, on_stock)
+        data["stock_producers"] = len(on_stock)
     return Section(data, {"fates": fates, "latency_over_time": raw.over_time, "outcomes": outcomes})
 
 
-def _by_cluster(fates: pa.Table, stock_producer: str) -> dict[str, list[dict[str, Any]]]:
-    """The series of outcomes without the stock producer, and of that producer alone."""
-    on_stock = pc.field("producer") == stock_producer
+def _of_rackspan(durability: dict[str, Any], on_stock: list[str]) -> dict[str, Any]:
+    """Sets the stock producers apart: their loss is the point of comparison, and must not fail a verdict or a gate."""
+    ours = [row for row in durability["producers"] if row["producer"] not in on_stock]
+    theirs = [row for row in durability["producers"] if row["producer"] in on_stock]
+    totals = {name: sum(row[name] for row in ours) for name in durability["totals"]}
+    return {**durability, "producers": ours, "totals": totals, "on_stock": theirs}
+
+
+def _by_cluster(fates: pa.Table, stock_producers: list[str]) -> dict[str, list[dict[str, Any]]]:
+    """The series of outcomes without the stock producers, and of those alone."""
+    on_stock = pc.field("producer").isin(stock_producers)
     return {
         name: summed(fates.filter(chosen), "records", "bucket", "outcome", "cause").to_pylist()
         for name, chosen in (("fates", ~on_stock), ("stock", on_stock))

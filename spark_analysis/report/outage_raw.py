@@ -43,7 +43,8 @@ def period(events: list[dict[str, Any]], first_ns: int, last_ns: int) -> Period:
 class OutageRaw:
     """Of one run. fates, over_time, silences and answers are the tables and rows of transforms/outage.py, racks the
     least and greatest number of racks in the in-sync sets by second, durability is that part of the document.
-    In a run with stock Kafka, over_time and answers leave out the stock producer, and waits has the rows of both.
+    In a run with stock Kafka, over_time and answers leave out the stock producers, and waits has the rows of all.
+    In a run that compares set-ups, missing has the fates of the acknowledged records that were not read back.
     """
 
     manifest: dict[str, Any]
@@ -57,6 +58,7 @@ class OutageRaw:
     racks: list[dict[str, Any]]
     durability: dict[str, Any]
     waits: list[dict[str, Any]] = field(default_factory=list)
+    missing: list[dict[str, Any]] = field(default_factory=list)
 
     @property
     def id(self) -> str:
@@ -71,7 +73,7 @@ class OutageRaw:
     @property
     def facts(self) -> dict[str, Any]:
         """All but the tables, as JSON has it."""
-        compared = {"waits": self.waits} if self.waits else {}
+        compared = {name: rows for name in ("waits", "missing") if (rows := getattr(self, name))}
         return {"page": OUTAGE, **{name: getattr(self, name) for name in _FACTS}, **compared}
 
     @property
@@ -83,4 +85,4 @@ class OutageRaw:
 def of_files(facts: Mapping[str, Any], tables: Mapping[str, pa.Table]) -> OutageRaw:
     """The same from what files keep of it."""
     kept = {name: facts[name] for name in _FACTS} | {name: tables[name] for name in _TABLES}
-    return OutageRaw(**kept, waits=facts.get("waits", []))
+    return OutageRaw(**kept, waits=facts.get("waits", []), missing=facts.get("missing", []))

@@ -13,12 +13,13 @@ from pyspark.sql import functions as F
 
 from spark_analysis.input.clocks import producer_clocks
 from spark_analysis.input.ingest import Run
-from spark_analysis.report import stock_comparison, times
+from spark_analysis.report import site_loss, stock_comparison, times
 from spark_analysis.report.collected import collected, rows
 from spark_analysis.report.durability import durability
 from spark_analysis.report.outage_raw import OutageRaw, period
 from spark_analysis.transforms import outage
 from spark_analysis.transforms.clock import on_the_clock_of_the_run, spans
+from spark_analysis.transforms.durability import not_read
 
 
 def raw_of(run: Run, manifest: dict[str, Any]) -> tuple[OutageRaw, Mapping[str, DataFrame | pa.Table]]:
@@ -35,8 +36,8 @@ def raw_of(run: Run, manifest: dict[str, Any]) -> tuple[OutageRaw, Mapping[str, 
     drawn = period(run.events, first_ns, last_ns)
     order = ("producer", "bucket", "outcome", "cause")
     marks = [int(m["t_ns"]) for m in drawn.line.marks]
-    stock = stock_comparison.note(run.events)
-    own_acks = run.acks.where(F.col("producer") != stock["producer"]) if stock else run.acks
+    stock = stock_comparison.producers(run.events)
+    own_acks = run.acks.where(~F.col("producer").isin(stock)) if stock else run.acks
     # A query is planned in the thread that asks for it, and a small one takes longer to plan than to run.
     with ThreadPoolExecutor(1) as beside:
         read_back = beside.submit(durability, run, topics)
@@ -46,6 +47,10 @@ def raw_of(run: Run, manifest: dict[str, Any]) -> tuple[OutageRaw, Mapping[str, 
         answers = rows(outage.answers_between(own_acks, marks))
         waits = collected(outage.longest_waits(run.acks, marks), "producer", "mark").to_pylist() if stock else []
         racks = _racks(run, topics, drawn.origin_ns)
+        missing = []
+        if site_loss.setups(run.events):
+            absent = outage.fates(not_read(run.acks, run.reads), drawn.origin_ns, drawn.bucket_ns)
+            missing = collected(absent, *order).to_pylist()
     kept, tables = read_back.result()
     raw = OutageRaw(
         manifest=manifest,
@@ -59,6 +64,7 @@ def raw_of(run: Run, manifest: dict[str, Any]) -> tuple[OutageRaw, Mapping[str, 
         racks=racks,
         durability=kept,
         waits=waits,
+        missing=missing,
     )
     return raw, tables
 

@@ -45,7 +45,7 @@ def outage(data: dict[str, Any], name: str) -> Spec:
     if stock:
         bars = _bars(_records(stock, names, width), names)
         bars["encoding"]["color"]["legend"] = None  # the next panel has it
-        panels.insert(0, _panel(70, "stock Kafka, same faults: records/s", [*around, bars]))
+        panels.insert(0, _panel(150, "stock Kafka, same faults: records/s", [*around, bars]))
     if span := charts.span_within(series["span"], end):
         panels.append(_panel(60, f"{ours}fewest racks in any partition's ISR", [*around, _span(span, end)]))
     if events := charts.event_rows(data):

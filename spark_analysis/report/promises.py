@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from itertools import accumulate
 from typing import Any
 
 EARLY = ("min.insync.replicas", "-2")
@@ -67,12 +68,22 @@ def promise(acks: str, settings: Mapping[str, Any], level: int | None = None) ->
     return ""
 
 
-def survives(acks: str, settings: Mapping[str, Any], level: int | None = None) -> str:
-    """The loss, disks included, that a record survives after its acknowledgement, in any election and at least."""
+def survives(
+    acks: str, settings: Mapping[str, Any], level: int | None = None, layouts: Sequence[Sequence[int]] = ()
+) -> str:
+    """The loss, disks included, that a record survives after its acknowledgement, in any election and at least.
+
+    `layouts` has the replicas in each rack, largest first, for each partition. With them, a minimum of replicas can
+    imply a minimum of racks.
+    """
     replicas, racks = required(settings)
+    spanned = [1 + sum(held < replicas for held in accumulate(sizes[:-1])) for sizes in layouts]
+    racks = max(racks, min(spanned, default=1))
     if not waits(acks) or (replicas < 2 and racks < 2):
         return "no broker"
     lost = _some(racks - 1, "rack") if racks > 1 else _some(replicas - 1, "broker")
+    if layouts and replicas > racks > 1:
+        lost += f" or {_some(replicas - 1, 'broker')}"
     return f"{lost}, unless a lagging replica is elected" if may_lag(acks, settings, level) else lost
 
 

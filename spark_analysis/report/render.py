@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Container
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 from markupsafe import Markup
 
 from spark_analysis.html_templates import rendered
-from spark_analysis.report import charts, first_screen, forest, plots, vega, words
+from spark_analysis.report import charts, first_screen, forest, plots, question_charts, vega, words
 from spark_analysis.report.benchmark import benchmark_charts
 
 _TEMPLATES = Path(__file__).parent / "templates"
@@ -27,6 +27,7 @@ _FILTERS: dict[str, Callable[..., Any]] = {
     "span": words.span,
     "noise": words.noise,
     "outcome": words.outcome,
+    "verdict": words.verdict,
     "mark": first_screen.mark,
     "pretty": lambda value: json.dumps(value, indent=2, default=str),
 }
@@ -41,11 +42,14 @@ class Pictures:
 
     ratios: str
     of_runs: dict[str, dict[str, str]]
+    # By the id of a question, at the width of a document. The page draws narrower ones.
+    answers: dict[str, str] = field(default_factory=dict)
 
 
 def draw(document: dict[str, Any]) -> Pictures:
     """All pictures of the page."""
-    return Pictures(_ratios(document), {run["run_id"]: _pictures(run) for run in document["runs"]})
+    answers = {q["id"]: question_charts.picture(q, question_charts.WIDE) for q in document.get("questions", [])}
+    return Pictures(_ratios(document), {run["run_id"]: _pictures(run) for run in document["runs"]}, answers)
 
 
 def page(document: dict[str, Any], drawn: Pictures | None = None) -> str:
@@ -65,6 +69,8 @@ def page(document: dict[str, Any], drawn: Pictures | None = None) -> str:
         plots=drawn_again,
         program=program,
         ratios=ratios,
+        narrow_ratios=Markup(_ratios(document, forest.NARROW)),
+        answers={q["id"]: Markup(question_charts.picture(q)) for q in document.get("questions", [])},
         words=words,
     )
 
@@ -74,19 +80,19 @@ def files(drawn: Pictures) -> dict[str, str]:
     css = (_TEMPLATES / "report.css").read_text(encoding="utf-8")
     colours = css[: css.index("* {")].replace("color-scheme: light dark;", "background: var(--paper);")
     found = {f"{run}-{name}.svg": svg for run, of_run in drawn.of_runs.items() for name, svg in of_run.items()}
-    found |= {"ratios.svg": drawn.ratios}
+    found |= {"ratios.svg": drawn.ratios} | {f"{name}.svg": svg for name, svg in drawn.answers.items()}
     return {name: svg.replace("<defs>", f"<style>{colours}</style><defs>", 1) for name, svg in found.items() if svg}
 
 
-def _ratios(document: dict[str, Any]) -> str:
-    return forest.forest(document["ratios"], ", ".join(dict.fromkeys(row["run"] for row in document["ratios"])))
+def _ratios(document: dict[str, Any], width: float = forest.WIDE) -> str:
+    return forest.forest(document["ratios"], ", ".join(dict.fromkeys(row["run"] for row in document["ratios"])), width)
 
 
 def _pictures(run: dict[str, Any]) -> dict[str, str]:
     """The SVG text is made here from numbers and escaped labels, not taken from the run."""
     name = run["run_id"]
     if run["outage"]:
-        return {"outage": charts.outage(run["outage"], name)}
+        return {} if "setups" in run["outage"] else {"outage": charts.outage(run["outage"], name)}
     if run["bench"]:
         return benchmark_charts.pictures(run["bench"], name)
     return {}

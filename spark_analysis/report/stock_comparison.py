@@ -1,4 +1,4 @@
-"""An outage compared with stock Kafka: one producer of the run wrote to a stock cluster that had the same faults."""
+"""An outage compared with stock Kafka: some producers of the run wrote to a stock cluster that had the same faults."""
 
 from __future__ import annotations
 
@@ -11,8 +11,13 @@ _NOTE = ("note", "stock-comparison")
 
 
 def note(events: Sequence[dict[str, Any]]) -> dict[str, str] | None:
-    """The names of the stock `producer` and of the one that it is `compared_with`; None in a run without stock."""
+    """The names of the first stock `producer` and of the one that it is `compared_with`; None without stock."""
     return next((e["data"] for e in events if (e["kind"], e["name"]) == _NOTE), None)
+
+
+def producers(events: Sequence[dict[str, Any]]) -> list[str]:
+    """The names of all producers on stock Kafka."""
+    return [e["data"]["producer"] for e in events if (e["kind"], e["name"]) == _NOTE]
 
 
 def faults(

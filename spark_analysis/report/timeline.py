@@ -27,6 +27,8 @@ def label(event: dict[str, Any]) -> str:
     if kind == "config":
         known = "from" in data and data["from"] is not None
         return f"{name} {data['from']} → {data.get('to')}" if known else f"{name} set to {data.get('to')}"
+    if kind == "fault" and "label" in data:
+        return str(data["label"])
     if kind == "fault":
         rack = re.fullmatch(r"rack down (\S+?)( healed)?", name)
         nodes = ", ".join(str(n) for n in data.get("nodes", []))

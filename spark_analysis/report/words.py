@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from typing import Any
 
 import numpy as np
@@ -79,6 +80,11 @@ def ratio(value: float | None) -> str:
     return number(value) if value is None or math.isinf(value) else f"{value:.2f}"
 
 
+def verdict(stored: str) -> str:
+    """A verdict or its note for readers, to whom the stored "not shown" would mean "omitted"."""
+    return re.sub(r"(^|: )not shown(?=[:,])", r"\1inconclusive", stored)
+
+
 def outcome(row: dict[str, Any]) -> str:
     """The outcome with its cause: TIMEOUT (NOT_ENOUGH_RACKS)."""
     return f"{row['outcome']} ({row['cause']})" if row["cause"] else str(row["outcome"])
@@ -91,6 +97,7 @@ def durability(data: dict[str, Any]) -> str:
         return "Data loss was not checked: the topic was not read back to its end."
     others = [*data["unchecked_topics"], *(f"producer {name}" for name in data["without_acks"])]
     part = f" (not checked: {', '.join(others)})" if others else ""
+    part = f" on Rackspan{part}" if "on_stock" in data else part
     if not totals["acknowledged"]:
         return f"Data loss is unknown: no record was acknowledged{part}."
     if totals["lost"]:
@@ -100,6 +107,8 @@ def durability(data: dict[str, Any]) -> str:
 
 def outage_findings(data: dict[str, Any]) -> list[str]:
     """Findings of one outage run, the most important first."""
+    if "setups" in data:
+        return list(map(_setup, data["setups"]))
     out = [durability(data["durability"])]
     for segment in data["segments"]:
         what, refused = segment["label"], segment["refused"]
@@ -122,6 +131,16 @@ def outage_findings(data: dict[str, Any]) -> list[str]:
     if back is not None and in_sync is not None and in_sync >= back:
         out.append(f"Every replica was in sync again {seconds(in_sync - back)} after the fault was healed.")
     return out
+
+
+def _setup(row: dict[str, Any]) -> str:
+    settings = ", ".join(f"{name}={value}" for name, value in row["settings"].items() if name not in row["label"])
+    lost = "an unknown number" if row["lost"] is None else count(row["lost"])
+    return (
+        f"{row['label']}{f' with {settings}' if settings else ''} lost {lost} of {count(row['acknowledged'])} "
+        f"acknowledged records{', after an unclean election' if row['unclean_election'] else ''}. It acknowledged "
+        f"nothing for {row['unavailable_s']:g} s, and rejected writes for {row['rejected_s']:g} s of that time."
+    )
 
 
 def outage_summary(segments: list[dict[str, Any]]) -> str:
@@ -235,9 +254,8 @@ def _against_baseline(data: dict[str, Any], part: str, per_thousand: int) -> str
     span = "" if found["low"] is None else f", 95 % interval {number(found['low'])} to {number(found['high'])}"
     middle = number(found["estimate"])
     of = made_of(found, *(values[role]["value_us"] for role in ("candidate", "baseline")))
-    return (
-        f"{name} latency{during(part)}: {latencies[0]}, {latencies[1]}; ratio {middle}{of}{span}: {found['verdict']}."
-    )
+    result = verdict(found["verdict"])
+    return f"{name} latency{during(part)}: {latencies[0]}, {latencies[1]}; ratio {middle}{of}{span}: {result}."
 
 
 def made_of(row: dict[str, Any], above: float | None, below: float | None) -> str:
@@ -271,8 +289,8 @@ def goal_name(row: dict[str, Any], modes: list[dict[str, Any]]) -> str:
 def _goal(row: dict[str, Any], modes: list[dict[str, Any]]) -> str:
     middle = "not measured" if row["estimate"] is None else number(row["estimate"])
     span = "" if row["low"] is None else f", 95 % interval {number(row['low'])} to {number(row['high'])}"
-    note = f" ({row['note']})" if row["note"] else ""
-    return f"{row['id']} {goal_name(row, modes)}: {middle}{span}: {row['verdict']}{note}."
+    note = f" ({verdict(row['note'])})" if row["note"] else ""
+    return f"{row['id']} {goal_name(row, modes)}: {middle}{span}: {verdict(row['verdict'])}{note}."
 
 
 def number(value: float | None) -> str:

@@ -9,6 +9,8 @@ NO_CONTROL = f"{NOT_SHOWN}no control"
 NO_UNAFFECTED = f"{NOT_SHOWN}no control that frees the same processor time"
 # Of a ratio or a goal, where both modes left so many records without an answer that there is nothing to compare.
 NO_ANSWER = f"{NOT_SHOWN}no answer in either mode"
+# Of a ratio or a goal, where blocks count although they were disturbed.
+NOISY = f"{NOT_SHOWN}the measurement is noisy"
 # Of a ratio.
 IMPROVED, REGRESSED, WITHIN_NOISE, NOT_ENOUGH = "improved", "regressed", "within noise", "not enough runs"
 # Of the control, in place of the first two.

@@ -7,24 +7,28 @@ from collections.abc import Sequence
 from dataclasses import asdict
 from typing import Any
 
+from spark_analysis.summaries.perf_test import FAILED_RECORDS
+from spark_analysis.summaries.repeats import Setup, grouped
 from spark_analysis.summaries.summary import MEASURES, OPENMESSAGING, PERF_TEST, Summary, number
 
 _LIMITS = (
     "Whether a difference is real. Each file is one run, without alternating rounds or a control, so there is no "
     "confidence interval and no verdict. Repeat each setting to see how much it varies.",
     "Whether acknowledged records were lost or duplicated. Neither tool compares them with the topic's contents.",
-    "The latency of failed records. Both tools leave them out, so a run with errors can look faster.",
     "Whether the runs are alike. The files record neither acks, the cluster's settings nor the load on the machines.",
-    "Percentiles over several runs or producers. Percentiles cannot be added or averaged.",
+    "Percentiles over several runs or producers. Percentiles cannot be added or averaged, so repeats show the median "
+    "and the range of their runs' figures.",
 )
 _LIMITS_OF_TOOL = {
     PERF_TEST: (
+        f"The effect of errors, because {PERF_TEST} does not print its version. {FAILED_RECORDS}",
         f"The full effect of a stall. {PERF_TEST} times a record from its actual send, not from its scheduled time. "
         "With --throughput -1, its latency is mostly time spent in the producer's buffer.",
         f"Differences below 1 ms. {PERF_TEST} measures whole milliseconds, and computes percentiles from a sample of "
         "the records in runs of a million or more.",
     ),
     OPENMESSAGING: (
+        f"The latency of failed records. The {OPENMESSAGING} leaves them out, so a run with errors can look faster.",
         f"The full effect of a stall. The {OPENMESSAGING} reports the delay before a send separately from the publish "
         "latency, and the percentiles of the two cannot be added.",
         "End-to-end latency more precise than the clocks of the producers' and consumers' machines.",
@@ -36,22 +40,37 @@ _SAME_RATE = 1.1
 _COLD_START = 2.0
 
 
-def build(runs: Sequence[Summary]) -> dict[str, Any]:
-    """The document. The first run of each tool is the baseline of that tool's other runs."""
-    baselines = {run.tool: run for run in reversed(runs)}
-    pairs = [(run, baselines[run.tool]) for run in runs if run is not baselines[run.tool]]
+def build(runs: Sequence[Summary], ignored: Sequence[str] = ()) -> dict[str, Any]:
+    """The document. The first set-up of each tool is the baseline of its others. `ignored` files had no results."""
+    setups = grouped(runs)
+    typical = [setup.typical for setup in setups]
+    baselines = {run.tool: run for run in reversed(typical)}
+    pairs = [(run, baselines[run.tool]) for run in typical if run is not baselines[run.tool]]
     compared = {run.tool for run, _ in pairs}
     warnings = [f"{run.name}: {text}" for run in runs for text in _warnings(run)]
     warnings += [text for run, baseline in pairs for text in _unlike(run, baseline)]
+    if ignored:
+        warnings.append(f"{len(ignored)} file(s) without results were ignored, starting with {', '.join(ignored[:5])}.")
     if len(baselines) > 1:
         warnings.append("The two tools measure latency differently, so runs of different tools have no ratio.")
     return {
         "kind": "summaries",
-        "headline": [_compared(*pair) for pair in pairs] + [_alone(run) for run in runs if run.tool not in compared],
+        "headline": [_compared(*pair) for pair in pairs] + [_alone(run) for run in typical if run.tool not in compared],
         "warnings": warnings,
         "cannot_show": [*_LIMITS, *(text for tool in sorted(baselines) for text in _LIMITS_OF_TOOL[tool])],
         "summaries": [asdict(run) for run in runs],
+        "setups": list(map(_setup, setups)),
         "ratios": [_ratios(*pair) for pair in pairs],
+    }
+
+
+def _setup(setup: Setup) -> dict[str, Any]:
+    values = {name: [run.latency_ms[name] for run in setup.runs] for name in setup.typical.latency_ms}
+    return {
+        "name": setup.typical.name,
+        "runs": [run.name for run in setup.runs],
+        "latency_ms": setup.typical.latency_ms,
+        "range_ms": {name: [min(each), max(each)] for name, each in values.items()},
     }
 
 

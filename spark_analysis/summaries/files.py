@@ -3,25 +3,28 @@
 from __future__ import annotations
 
 import codecs
+import os
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
 from spark_analysis.errors import USAGE, AnalysisError
 from spark_analysis.locations import Location
-from spark_analysis.summaries import openmessaging, perf_test
+from spark_analysis.summaries import openmessaging, perf_test, repeats
 from spark_analysis.summaries.summary import OPENMESSAGING, PERF_TEST, Summary, printable, unreadable
 
 LARGEST_BYTES = 64 << 20
 _DO = f"pass run folders, the output of {PERF_TEST}, or a result file of the {OPENMESSAGING}"
 
 
-def summary_files(places: Sequence[Location]) -> list[Path]:
-    """All places if they name local files, or none if they name run folders.
+def summary_files(places: Sequence[Location], ignored: list[str] | None = None) -> list[Path]:
+    """The files that the places name, directly or as folders of results; none if they name run folders. The names of
+    the other files in such folders are added to `ignored`.
 
-    Raises AnalysisError (exit code 2) for summaries beside folders. Other files beside folders are left to the report
+    Raises AnalysisError (exit code 2) for summaries beside run folders. Other files beside them are left to the report
     on run folders, which skips them.
     """
+    places = [found for place in places for found in _results_in(place, [] if ignored is None else ignored) or [place]]
     local = [place for place in places if isinstance(place, Path) and not place.is_dir()]
     files = [path for path in local if path.is_file()]
     if len(local) == len(places):
@@ -42,12 +45,44 @@ def read(paths: Sequence[Path]) -> list[Summary]:
     for path in paths:
         unique.setdefault(path.resolve(), path.absolute())
     files = list(unique.values())
-    return [run for path in files for run in _read(path, _name(path, files))]
+    patterns = list(map(Path, repeats.patterns(files)))
+    found = []
+    for path, pattern in zip(files, patterns, strict=True):
+        runs = _read(path, _name(path, files))
+        if len(runs) == 1 and patterns.count(pattern) > 1:  # the runs of one file may each have other settings
+            runs[0].pattern = _name(pattern, patterns, least=2 if pattern.stem == "*" else 1)
+        found += runs
+    return found
 
 
-def _name(path: Path, paths: Sequence[Path]) -> str:
+def _results_in(place: Location, ignored: list[str]) -> list[Location]:
+    """The result files below a local folder, by name, without those in hidden folders and in run folders."""
+    if not isinstance(place, Path):
+        return []
+    found: list[Location] = []
+    for folder, subfolders, names in os.walk(place):
+        is_run = "events.jsonl" in names
+        subfolders[:] = [] if is_run else sorted(name for name in subfolders if not name.startswith("."))
+        for file in (Path(folder, name) for name in sorted(names) if not is_run and not name.startswith(".")):
+            if _looks_like_result(file):
+                found.append(file)
+            else:
+                ignored.append(printable(str(file.relative_to(place))))
+    return found
+
+
+def _looks_like_result(file: Path) -> bool:
+    """True also for a damaged result, which is then an error."""
+    with suppress(AnalysisError):
+        text = _text(file, file.name) if file.is_file() else ""
+        is_perf_test = perf_test.recognises(text) and "ms avg latency" in text
+        return is_perf_test or (openmessaging.recognises(text) and '"publishRate"' in text)
+    return False
+
+
+def _name(path: Path, paths: Sequence[Path], least: int = 1) -> str:
     """The shortest end of the path that no other path has."""
-    length = 1
+    length = least
     while any(other != path and other.parts[-length:] == path.parts[-length:] for other in paths):
         length += 1
     return printable(str(Path(*path.parts[-length:])), 1000)

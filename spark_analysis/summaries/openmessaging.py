@@ -62,7 +62,7 @@ def read(name: str, text: str) -> Summary:
             "Failed records are not part of the latencies."
         )
     if backlog := _series(name, result, "backlog"):
-        run.details["consumer backlog at the end, records"] = number(backlog[-1])
+        run.details["consumer backlog at the end, records"] = number(max(0, backlog[-1]))
     if (delay_us := _value(name, _DELAY, result.get(_DELAY))) is not None:
         run.details["p99 delay before the send, ms"] = number(delay_us / 1000)
         if run.latency_ms and delay_us / 1000 > run.latency_ms.get("p99", _LARGEST):
@@ -77,7 +77,8 @@ def _value(name: str, key: str, value: Any) -> float | None:
     """The number, or None if it is absent or "NaN", as Java writes the average of no samples."""
     if value is None or value == "NaN" or value != value:  # only NaN differs from itself
         return None
-    if isinstance(value, bool) or not isinstance(value, int | float) or not 0 <= value < _LARGEST:
+    least = -_LARGEST if key == "backlog" else 0  # the difference of two counters that are read at different times
+    if isinstance(value, bool) or not isinstance(value, int | float) or not least <= value < _LARGEST:
         raise unreadable(name, f"{key} has {printable(json.dumps(value), 60)}, expected a non-negative number", _DO)
     return float(value)
 

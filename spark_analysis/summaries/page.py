@@ -31,7 +31,7 @@ class Table:
 def write(document: dict[str, Any], out: Location) -> Location:
     """Writes report.html, report.md and report.json, and returns the path of the first."""
     tables = [table for table in _tables(document) if table.rows]
-    html = rendered(_TEMPLATE, {"number": number}, document=document, tables=tables, bars=_bars(document["summaries"]))
+    html = rendered(_TEMPLATE, {"number": number}, document=document, tables=tables, bars=_bars(document["setups"]))
     numbers = json.dumps(document, indent=1, allow_nan=False) + "\n"
     own_files.write(out, {"report.json": numbers, "report.md": _markdown(document, tables), "report.html": html})
     return out / "report.html"
@@ -51,15 +51,21 @@ def _tables(document: dict[str, Any]) -> list[Table]:
         values = [*(row["latency"][name] for name in MEASURES), row["records_per_s"]]
         return [f"{row['name']} / {row['baseline']}", *map(_cell, values)]
 
+    def spread(setup: dict[str, Any], name: str) -> str:
+        ends = " to ".join(map(number, setup["range_ms"].get(name, ())))
+        return f"{number(setup['latency_ms'][name])} ({ends})" if ends else "-"
+
+    repeats = [[s["name"], *(spread(s, name) for name in MEASURES)] for s in document["setups"] if s["runs"][1:]]
     throughput = [[r["name"], *(_cell(r[key]) for key in ("records_per_s", "mib_per_s", "records"))] for r in runs]
     details = dict.fromkeys(name for run in runs for name in run["details"])
     described = [["tool", *(run["tool"] for run in runs)]]
     described += [[name, *(run["details"].get(name, "-") for run in runs)] for name in details]
     return [
+        Table("Producer latency of repeats: median and range, ms", ["set-up", *MEASURES], repeats),
         Table("Producer latency, ms", ["run", *MEASURES], latencies("latency_ms")),
         Table("End-to-end latency, ms", ["run", *MEASURES], latencies("end_to_end_ms")),
         Table("Throughput", ["run", "records/s", "MiB/s", "records"], throughput),
-        Table("Ratios of single runs", ["runs", *MEASURES, "records/s"], list(map(ratios, document["ratios"]))),
+        Table("Ratios", ["runs", *MEASURES, "records/s"], list(map(ratios, document["ratios"]))),
         Table("Details", ["", *(run["name"] for run in runs)], described),
     ]
 

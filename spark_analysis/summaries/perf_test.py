@@ -9,6 +9,10 @@ from dataclasses import dataclass, field, replace
 
 from spark_analysis.summaries.summary import PERF_TEST, Summary, number, printable, unreadable
 
+FAILED_RECORDS = (
+    "Up to Kafka 3.4, the tool counts failed records as sent, in both throughput and latency; later versions leave "
+    "them out."
+)
 _MARKER = "records sent"
 # The tool groups no digits, so a comma inside a number is the decimal separator, as is U+066B in Arabic and Persian.
 _NUMBER = r"\d{1,20}(?:[.,\u066b]\d+)?|NaN|Infinity"
@@ -95,7 +99,7 @@ def _total(name: str, found: re.Match[str], pending: _Pending) -> Summary:
     run = replace(_figures(name, found), intervals_ms=pending.intervals_ms)
     if pending.exceptions:
         named = ", ".join(f"{count:,} {exception}" for exception, count in pending.exceptions.most_common(3))
-        run.warnings.append(f"The output contains errors ({named}). Failed records are not part of the latencies.")
+        run.warnings.append(f"The output contains errors ({named}). {FAILED_RECORDS}")
     return run
 
 
@@ -110,4 +114,4 @@ def _add_metric(run: Summary, metric: str, value: float) -> None:
     if metric in _METRICS and math.isfinite(value):
         run.details[_METRICS[metric]] = number(value)
         if metric == "record-error-total" and value:
-            run.warnings.append(f"The producer counted {number(value)} failed record(s), which have no latency.")
+            run.warnings.append(f"The producer counted {number(value)} failed record(s). {FAILED_RECORDS}")

@@ -25,6 +25,8 @@ class Summary:
     intervals_ms: list[float] = field(default_factory=list)
     details: dict[str, str] = field(default_factory=dict)
     warnings: list[str] = field(default_factory=list)
+    # The name that it shares with its repeats; empty without any.
+    pattern: str = ""
 
 
 def printable(text: str, limit: int = 200) -> str:

@@ -73,7 +73,9 @@ def test_a_table_with_other_columns_is_refused(spark: SparkSession, tmp_path: Pa
 
 
 def test_a_missing_table_is_refused(spark: SparkSession, tmp_path: Path) -> None:
-    path = folder(tmp_path / "x")
+    path = folder(
+        tmp_path / "x", events=[event(1, "note", "read-back", topic="t", complete=True, end_offsets={"0": 5})]
+    )
     (path / "reads").rmdir()
     assert "no folder reads" in message(spark, path)
 

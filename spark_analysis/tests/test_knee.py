@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from spark_analysis.report import words
 from spark_analysis.report.benchmark.headline import headline
 from spark_analysis.report.benchmark.knee import knee
 from spark_analysis.report.benchmark.rounds import Rounds
@@ -51,7 +52,7 @@ def test_more_answers_than_the_noise_explains_are_better(candidate: float, contr
     assert data["ratios"]["candidate"]["noise"] == (
         None if control is None else pytest.approx(max(control / 100, 100 / control), rel=0.01)
     )
-    assert said(data).endswith(f": {verdict}.")
+    assert said(data).endswith(f": {words.verdict(verdict)}.")
 
 
 def test_few_rounds_carry_no_verdict() -> None:
@@ -62,7 +63,7 @@ def test_a_run_off_its_plan_has_no_headline_about_throughput() -> None:
     reason = "not shown: the run ended after 6 of its 10 planned rounds"
     data = found({"candidate": 190.0, "baseline": 100.0, "control": 100.0}, reason)
     assert data["ratios"]["candidate"]["verdict"] == reason
-    assert said(data) == f"ramp: acks=-2 and acks=all are not compared; {reason}."
+    assert said(data) == f"ramp: acks=-2 and acks=all are not compared; {words.verdict(reason)}."
 
 
 @pytest.mark.parametrize("control", [95.0, 105.0])

@@ -184,7 +184,7 @@ def test_the_page_needs_nothing_from_outside(html: str) -> None:
 def test_pictures_follow_the_theme_of_the_page(html: str) -> None:
     page = Text(html)
     pictures = [a for t, a in page.tags if t == "svg"]
-    assert len(pictures) == 5 and all(a.get("aria-label") for a in pictures)
+    assert len(pictures) == 6 and all(a.get("aria-label") for a in pictures)
     svg = "".join(re.findall(r"<svg.*?</svg>", html, flags=re.DOTALL))
     assert "var(--s0)" in svg and "#0505" not in svg and "#0101" not in svg
     ids = [a["id"] for _, a in page.tags if "id" in a]

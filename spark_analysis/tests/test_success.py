@@ -11,7 +11,7 @@ from typing import Any
 import pyarrow as pa
 import pytest
 
-from spark_analysis.report import document, gates, render
+from spark_analysis.report import document, gates, render, words
 from spark_analysis.report.benchmark import benchmark_charts
 from spark_analysis.report.benchmark.rounds import Rounds, divided, ratios
 from spark_analysis.report.files import finite, plain
@@ -50,9 +50,9 @@ def test_a_mode_that_refuses_most_records_is_neither_faster_nor_meets_a_goal(tmp
         **dict.fromkeys(["baseline", "control", "least"], "100.00 %"),
     }
     (headline, *_) = made["headline"]
-    assert headline == f"made: acks=min.insync.replicas and acks=all are not compared; {reason}."
+    assert headline == f"made: acks=min.insync.replicas and acks=all are not compared; {words.verdict(reason)}."
     page = Text(render.page(made)).text
-    assert "no response" in page and reason in page and "10.40 %" in page
+    assert "no response" in page and words.verdict(reason) in page and "10.40 %" in page
     assert "| 10.40 % | no response |" in summary(made)
     assert set(benchmark_charts.pictures(data, "run")) == {"nines", "shift", "blocks"}
     json.dumps(finite(made), allow_nan=False)

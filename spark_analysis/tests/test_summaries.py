@@ -143,3 +143,34 @@ def test_folders_and_their_options_are_rejected(tmp_path: Path, capsys: pytest.C
         assert cli.main(["report", str(PLAIN), *more, "--out", str(tmp_path / "out")]) == USAGE
         assert "with the summaries of other tools" in capsys.readouterr().err
     assert files.summary_files([tmp_path, Path(__file__).with_name("conftest.py")]) == [], "a stray file is skipped"
+
+
+def test_a_backlog_may_be_negative(tmp_path: Path) -> None:
+    (run,) = read(tmp_path, changed(backlog=[4, -3]))
+    assert run.details["consumer backlog at the end, records"] == "0"
+
+
+def test_errors_beside_a_total_may_be_part_of_it(tmp_path: Path) -> None:
+    (run,) = read(tmp_path, "org.apache.kafka.common.errors.TimeoutException: x\n" + PLAIN.read_text())
+    assert "3.4" in run.warnings[0] and "counts failed records" in run.warnings[0]
+
+
+@pytest.mark.parametrize(
+    ("names", "sizes"),
+    [
+        ("w-Kafka-2024-01-01-10-00-00 w-Kafka-2024-01-02-11-30-00 new/w-Kafka-2024-01-03-10-00-00", [2, 1]),
+        ("a-1 a-2 a-3 b-run4 b-run7", [3, 2]),
+        ("run1/a run1/b run2/a", [2, 1]),
+        ("linger-5 linger-20 acks-0 acks-1 gp1 gp2", [1] * 6),
+    ],
+)
+def test_a_folder_is_read_and_its_repeats_are_grouped(tmp_path: Path, names: str, sizes: list[int]) -> None:
+    for number, name in enumerate(names.split(), 1):
+        (tmp_path / "in" / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / "in" / f"{name}.json").write_text(changed(aggregatedPublishLatency99pct=number**2))
+    (tmp_path / "in" / "notes.md").write_text("no result")
+    assert cli.main(["report", str(tmp_path / "in"), "--out", str(tmp_path / "out")]) == OK
+    document = json.loads((tmp_path / "out/report.json").read_text())
+    assert [len(setup["runs"]) for setup in document["setups"]] == sizes and len(document["ratios"]) == len(sizes) - 1
+    assert "notes.md" in document["warnings"][-1]
+    assert sizes[0] != 3 or "| 4 (1 to 9) |" in (tmp_path / "out/report.md").read_text()

@@ -123,7 +123,7 @@ def test_a_goal_that_only_some_trials_could_measure_has_no_verdict(without: dict
         run["bench"]["goals"] = [] if without is None else [goal("P0", 500, 5.0, **without)]
     (found,) = trials.over_trials(runs)
     assert found["goals"][0]["verdict"] == "not shown: measurable in 6 of 8 trials"
-    assert found["findings"][0].endswith(": not shown: measurable in 6 of 8 trials."), "nor is equality shown"
+    assert found["findings"][0].endswith(": inconclusive: measurable in 6 of 8 trials."), "nor is equality shown"
     assert found["goals"][0]["rounds"] == 6
 
 

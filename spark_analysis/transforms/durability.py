@@ -100,3 +100,8 @@ def reordered(reads: DataFrame) -> DataFrame:
 def last_read(reads: DataFrame) -> DataFrame:
     """The last offset that was read of each partition."""
     return reads.groupBy("topic", "partition").agg(F.max("offset").alias("last"))
+
+
+def not_read(acks: DataFrame, reads: DataFrame) -> DataFrame:
+    """The rows of acks that were acknowledged and not read back. They are lost if their topic was read to its end."""
+    return acks.where(is_acknowledged()).join(reads.select(*KEY), on=KEY, how="left_anti")

@@ -19,6 +19,11 @@ from harness.common.subprocesses import Finished
 MISSED = ("[  0.1 s] done", "1 of 2 gates missed", "  observed: kept", "  do:       see the page")
 
 
+@pytest.fixture(autouse=True)
+def as_a_run_folder(tmp_path: Path) -> None:
+    (tmp_path / "events.jsonl").touch()
+
+
 def answering(monkeypatch: pytest.MonkeyPatch, code: int, printed: str, reported: tuple[str, ...]) -> list[list[str]]:
     """Puts an analysis that answers so in the place of the real one; returns the commands that it is given."""
     commands: list[list[str]] = []
@@ -102,6 +107,7 @@ def test_a_skipped_folder_fails_the_command_with_the_code_of_the_analysis_after_
         with pytest.raises(RackspanError, match="the analysis failed") as caught:
             report.analyse([tmp_path], tmp_path / "out", Progress())
         assert caught.value.code == code, "no page was made"
+        assert str(caught.value).count("observed:") == 1
 
 
 def test_a_bad_file_of_gates_is_refused_before_anything_is_computed(

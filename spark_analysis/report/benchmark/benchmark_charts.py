@@ -33,7 +33,11 @@ def _percentile_axis(axis: Any, deepest: float) -> None:
 
 
 def _legend(axis: Any) -> None:
-    axis.legend(loc="upper left", bbox_to_anchor=(0, -0.22))
+    """Names the lines itself, because matplotlib would leave out a label that starts with an underscore."""
+    lines = [line for line in axis.lines if not line.get_label().startswith("_child")]
+    legend = axis.legend(lines, ["mode"] * len(lines), loc="upper left", bbox_to_anchor=(0, -0.22))
+    for text, line in zip(legend.get_texts(), lines, strict=True):
+        text.set_text(line.get_label())
 
 
 def _nines(data: dict[str, Any], name: str) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -19,6 +20,8 @@ FALLING_BEHIND = 0.3
 # A block that lacks more than this share of the records that its rate makes due was not recorded in full; where gaps
 # are drawn at random, more than so many standard deviations of their number.
 SHORT, DEVIATIONS = 0.05, 5
+# Reasons that a busy machine causes. A late load client also leaves a block short of records.
+_NOISE = re.compile(r"the CPUs were|stolen by the host|round-trip times|the load client|records were recorded")
 _SHOWN = (
     *("block", "pair", "mode", "role", "part", "cpu_busy", "cpu_own", "steal", "isr", "rtt_off", "stalls"),
     *("brokers_cpu_s", "acked", "swaps"),
@@ -41,7 +44,22 @@ def evaluate_blocks(
         row["invalid"] = _invalid(row, b["invalid"], spec, due.get((b["block"], b["part"]), 0))
         # What comes from outside makes a block invalid, whatever the mode did to the machine as well.
         out.append({**row, "saturated": "" if row["invalid"] else row["saturated"]})
-    return out
+    return _with_noisy(out) if spec.get("limits", {}).get("keep_noisy") else out
+
+
+def _with_noisy(found: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """If noise has left a mode without a valid block, or fewer than half of all, lets the disturbed blocks count and
+    moves their reasons to `noisy`.
+    """
+
+    def only_noise(block: dict[str, Any]) -> bool:
+        return bool(block["invalid"]) and all(map(_NOISE.search, block["invalid"]))
+
+    valid, noisy = [b for b in found if not b["invalid"]], list(filter(only_noise, found))
+    measured = {(b["role"], b["part"] == FAULT) for b in valid}
+    if len(noisy) <= len(valid) and all((b["role"], b["part"] == FAULT) in measured for b in noisy):
+        return found
+    return [{**b, "invalid": [], "noisy": b["invalid"]} if only_noise(b) else b for b in found]
 
 
 def _invalid(row: dict[str, Any], recorded: list[str] | None, spec: dict[str, Any], due: int) -> list[str]:

@@ -7,7 +7,7 @@ from typing import Any
 
 from spark_analysis.report import words
 from spark_analysis.report.promises import promise, topic_settings
-from spark_analysis.statistics.verdict_words import IMPROVED, NOT_ENOUGH, NOT_SHOWN, REGRESSED, WITHIN_NOISE
+from spark_analysis.statistics.verdict_words import IMPROVED, NOISY, NOT_ENOUGH, NOT_SHOWN, REGRESSED, WITHIN_NOISE
 
 # The highest of these that the samples carry.
 _QUANTILES = (990, 900, 500)
@@ -93,14 +93,14 @@ def _percent_lower(ratio: float) -> str:
 def _not_compared(name: str, new: dict[str, Any], old: dict[str, Any], during: str, row: dict[str, Any]) -> str:
     """The sentence in place of a ratio that is not shown; empty for one that is."""
     of = f"{name}: {new['label']} and {old['label']} are not compared{during}"
-    return f"{of}; {row['not_shown']}." if row["not_shown"] else ""
+    return f"{of}; {words.verdict(row['not_shown'])}." if row["not_shown"] not in ("", NOISY) else ""
 
 
 def _span(row: dict[str, Any]) -> str:
     """The interval of a ratio and its verdict."""
     if row["low"] is None:
         return NOT_ENOUGH
-    return f"95 % interval {words.number(row['low'])} to {words.number(row['high'])}: {row['verdict']}"
+    return f"95 % interval {words.number(row['low'])} to {words.number(row['high'])}: {words.verdict(row['verdict'])}"
 
 
 def promises(parts: list[dict[str, Any]]) -> list[str]:

@@ -10,7 +10,7 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from spark_analysis.report.benchmark import knee, processor_time, verdicts
+from spark_analysis.report.benchmark import conditions, knee, processor_time, verdicts
 from spark_analysis.report.benchmark.blocks import (
     FAULT,
     QUIET,
@@ -33,6 +33,7 @@ from spark_analysis.report.words import during
 from spark_analysis.statistics import counts
 from spark_analysis.statistics.counts import RECORDS, VALUE
 from spark_analysis.statistics.success import Success
+from spark_analysis.statistics.verdict_words import NOISY
 
 _OUTCOMES = [
     *((name, "ascending") for name in ("part", "role")),
@@ -77,15 +78,21 @@ def section(raw: Raw) -> Section:
     measured = _measured(in_blocks, together, histogram, succeeded)
     # Ramps have no success rate: each leaves records without an answer.
     ramps = selected_ramps(found, spec["modes"]) if spec.get("ramp") else {}
-    measured = replace(measured, selected=selection | ramps, off_plan=plan["not_shown"])
+    noisy = [b for b in found if b.get("noisy")]
+    measured = replace(measured, selected=selection | ramps, off_plan=plan["not_shown"] or (NOISY if noisy else ""))
     noise = noises(measured)
     data: dict[str, Any] = {
         "workload": spec,
         "backend": raw.manifest["spec"]["backend"],
         "rtt_ms": raw.manifest["spec"]["rtt_ms"],
-        "modes": [{**m, "mode": m["label"]} for m in spec["modes"]],
+        "modes": [
+            {**m, "mode": m["label"], "replicas_by_rack": conditions.replicas_by_rack(raw.manifest["spec"], m)}
+            for m in spec["modes"]
+        ],
         "blocks": found,
         "invalid": [b for b in found if b["invalid"]],
+        "noisy": noisy,
+        "compression": conditions.compression(raw.events, spec["modes"]),
         "selected": counted(selection),
         "plan": plan,
         "cpu_busy": median(busy) if busy else None,

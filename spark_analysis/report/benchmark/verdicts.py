@@ -112,11 +112,17 @@ def has_stock_control(modes: list[dict[str, Any]]) -> bool:
 
 
 def against_stock(of: int | str, found: dict[str, Any] | None, noise: float | None, note: str = "") -> dict[str, Any]:
-    """The row of a part of P0. Nothing is shown where acks=all differs from its control by more than the floor."""
+    """The row of a part of P0. Nothing is shown where acks=all differs from its control by more than the floor,
+    unless Rackspan is better than stock by more than both together.
+    """
     goal = GOALS["P0", of]
     margin = 1 / goal.floor if goal.at_least else goal.floor
     row = evaluated(goal, found, noise, note="; ".join(filter(None, [note, _no_regression(found, margin, noise)])))
-    if noise is not None and noise > margin and row["verdict"] != NOT_ENOUGH and not row["not_shown"]:
+    if noise is None or row["verdict"] == NOT_ENOUGH or row["not_shown"]:
+        return row
+    if row["low"] > noise * margin if goal.at_least else row["high"] * noise * margin < 1:
+        return {**row, "note": note}
+    if noise > margin:
         row["verdict"] = f"not shown: acks=all differs from itself by a factor of {noise:.2f}, more than the floor"
     return row
 

@@ -52,6 +52,12 @@ def _matters(row: dict[str, Any], data: dict[str, Any]) -> bool:
 def _blocks(data: dict[str, Any]) -> list[str]:
     """Invalid parts with the first reason, and by mode; modes that saturated the machine by themselves."""
     invalid, total, out = data["invalid"], len(data["blocks"]), []
+    if noisy := data.get("noisy"):
+        out.append(
+            f"the figures are noisy and have no verdict: they include {len(noisy)} of {total} measured periods that "
+            f"were disturbed (first reason: {noisy[0]['noisy'][0]}). Repeat the run on an idle machine, "
+            "or lower the rate."
+        )
     if invalid:
         first = invalid[0]["invalid"][0]
         of = [(row["invalid"] - row["missing"], row["ran"] - row["missing"], row["mode"]) for row in data["selected"]]

@@ -1,0 +1,49 @@
+"""The conditions of a benchmark beyond its rate: values, keys, measured compression, and the racks of its replicas."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from pathlib import PurePath
+from statistics import median
+from typing import Any
+
+
+def compression(events: Sequence[Mapping[str, Any]], modes: Sequence[Mapping[str, Any]]) -> list[dict[str, Any]]:
+    """For each mode that recorded it, the factor by which its producers compressed their batches."""
+    blocks = [e["data"] for e in events if e["name"] == "block" and e["data"].get("compression_rate")]
+    return [
+        {"role": mode["role"], "mode": mode["label"], "factor": 1 / median(rates)}
+        for mode in modes
+        if (rates := [block["compression_rate"] for block in blocks if block["role"] == mode["role"]])
+    ]
+
+
+def findings(spec: Mapping[str, Any], compressed: Sequence[Mapping[str, Any]]) -> list[str]:
+    """Sentences on the records; none for runs that did not record their kind."""
+    if "keys" not in spec:
+        return []
+    load = spec["workload"]["load"]
+    values = f"{load['size']:,} random bytes"
+    if load["payload_file"]:
+        values = f"the lines of {PurePath(load['payload_file']).name}"
+    elif load["compressibility"]:
+        values = f"{load['size']:,} bytes, {100 * load['compressibility']:.3g} % zeros and otherwise random"
+    keys = "no keys" if spec["keys"] == "none" else f"{load['key_count']:,} {spec['keys']} keys"
+    factors = "; ".join(f"{row['factor']:.2f} to 1 with {row['mode']}" for row in compressed)
+    if all(row["factor"] == 1 for row in compressed):
+        factors = "none" if compressed else "unknown"
+    return [f"Values are {values}, with {keys}. Measured compression in the producers: {factors}."]
+
+
+def replicas_by_rack(spec: Mapping[str, Any], mode: Mapping[str, Any]) -> list[list[int]]:
+    """For each different partition of a mode, its number of replicas in each rack; nothing if a rack is unknown.
+
+    Where the assignment was not recorded, every broker counts as a replica, which never overstates the racks spanned.
+    """
+    racks = spec.get("broker_racks") or {}
+    partitions = mode.get("replicas") or spec.get("replicas") or [list(racks)]
+    counted = [Counter(racks.get(str(broker)) for broker in replicas) for replicas in partitions]
+    if not all(each and all(each) for each in counted):
+        return []
+    return [list(sizes) for sizes in sorted({tuple(sorted(each.values(), reverse=True)) for each in counted})]

@@ -1,0 +1,134 @@
+"""The questions that open a page with faults on both Rackspan and stock Kafka: loss, stall and latency.
+
+Each has an `answer` of one sentence, a `note` on how it was measured, and the data of one picture.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from spark_analysis.report import words
+from spark_analysis.statistics.counts import is_answered
+
+Part = dict[str, Any]
+_DRAWN = ("stock", "baseline", "candidate")
+_NOISY = " (noisy: the machine was busy)"
+
+
+def questions(parts: Sequence[Part]) -> list[dict[str, Any]]:
+    """The questions that these runs answer, each from the last run that does."""
+    scenes = [part for part in parts if part["outage"]]
+    losses = [_loss(part) for part in scenes if part["outage"].get("setups")]
+    stalls = [found for part in scenes if (found := _stall(part))]
+    if not losses and not stalls:
+        return []
+    return [*losses[-1:], *stalls[-1:], *_latency([part for part in parts if part["bench"]])]
+
+
+def _loss(part: Part) -> dict[str, Any]:
+    setups = part["outage"]["setups"]
+    note = (
+        "Each site has two of the four replicas, so acks=all with min.insync.replicas=2 can acknowledge within one "
+        "site. Rackspan rejects writes until both sites are in sync or an operator accepts one."
+    )
+    if any(row["unclean_election"] for row in setups):
+        note += " Stock Kafka needed an unclean election to continue."
+    begun, ended = (
+        [s for s in part["outage"]["segments"] if s["kind"] == kind] for kind in ("fault-begin", "fault-end")
+    )
+    outcomes = "; ".join(map(_outcome, setups)).replace("Stock Kafka", "stock Kafka")
+    return {
+        "id": "loss",
+        "run": part["run_id"],
+        "question": "What was lost?",
+        "answer": f"When one site fell out of sync and the other lost its disks, {outcomes}.",
+        "note": note,
+        "setups": setups,
+        "events": [{"label": segment["label"], "at_s": segment["at_s"]} for segment in [*begun, *ended[-1:]]],
+    }
+
+
+def _outcome(row: dict[str, Any]) -> str:
+    if row["lost"] is None:
+        return f"{row['label']} was not checked"
+    if row["lost"]:
+        return f"{row['label']} lost {row['lost']:,} of {row['acknowledged']:,} acknowledged records"
+    return f"{row['label']} lost none, but accepted no writes for {row['unavailable_s']:,.0f} s"
+
+
+def _stall(part: Part) -> dict[str, Any] | None:
+    """The first fault after which both clusters continued."""
+    faults = part["outage"].get("stock", [])
+    row = next((row for row in faults if row["stock"]["acknowledged"] and row["rackspan"]["acknowledged"]), None)
+    if row is None:
+        return None
+    theirs, ours = row["stock"]["longest_s"], row["rackspan"]["longest_s"]
+    bars = [
+        {"label": label, "role": role, "value": value, "text": words.seconds(value)}
+        for label, role, value in (("Stock Kafka", "stock", theirs), ("Rackspan", "baseline", ours))
+    ]
+    noisy = _NOISY if part["spec"].get("cpu_busy", 0) > words.SATURATED else ""
+    is_default = part["spec"].get("cluster", {}).get("profile") == "kafka-defaults"
+    return {
+        "id": "stall",
+        "run": part["run_id"],
+        "question": "How long did a failure stall writes?",
+        "answer": f"When a rack crashed and enough racks remained, writes stalled for {words.seconds(theirs)} on "
+        f"stock Kafka and for {words.seconds(ours)} on Rackspan{noisy}.",
+        "note": "The rack's brokers were killed once, on both clusters at the same time. Both had the same producers"
+        + (" and Kafka's default timeouts." if is_default else " and timeouts."),
+        "groups": [{"title": f"Slowest write with {row['label']}", "bars": bars}],
+    }
+
+
+def _latency(benchmarks: Sequence[Part]) -> list[dict[str, Any]]:
+    """At most one question, from up to two benchmarks. A comparison with stock Kafka comes first."""
+    measured = [(part, group) for part in reversed(benchmarks) if len((group := _group(part["bench"]))["bars"]) > 1]
+    measured = sorted(measured, key=lambda each: each[1]["bars"][0]["role"] != "stock")[:2]
+    if not measured:
+        return []
+    part, group = measured[0]
+    medians = " and ".join(f"{words.milliseconds(bar['value'])} with {bar['label']}" for bar in group["bars"])
+    notes = ["Bars show the median, each group on its own scale.", _cpu_time(part["bench"])]
+    noisy = _NOISY if part["bench"]["noisy"] else ""
+    return [
+        {
+            "id": "latency",
+            "run": part["run_id"],
+            "question": "How long does a write take?",
+            "answer": f"With {_situation(part['bench'])}, the median write took {medians}{noisy}.",
+            "note": " ".join(filter(None, notes)),
+            "groups": [group for _, group in measured],
+        }
+    ]
+
+
+def _situation(data: dict[str, Any]) -> str:
+    if fault := data["workload"]["fault"]:
+        return "a follower paused" if fault["how"] == "pause" else f"{fault['target']} killed"
+    distances = " and ".join(f"{ms:g}" for ms in sorted(set(data["rtt_ms"].values())))
+    if not distances:
+        return "no delay between racks"
+    return f"two racks {distances} ms apart" if len(data["rtt_ms"]) == 1 else f"followers {distances} ms away"
+
+
+def _group(data: dict[str, Any]) -> dict[str, Any]:
+    part, modes = "fault" if data["fault"] else "quiet", {mode["role"]: mode for mode in data["modes"]}
+    values = {(row["role"], row["per_thousand"]): row["value_us"] for row in data["pooled"] if row["part"] == part}
+    bars = []
+    for role in (role for role in _DRAWN if is_answered(values.get((role, 500)))):
+        median, tail = values[role, 500], values.get((role, 990))
+        text = words.milliseconds(median) + (f" (p99 {words.milliseconds(tail)})" if is_answered(tail) else "")
+        bars.append({"label": modes[role]["label"], "role": role, "value": median, "text": text})
+    title = _situation(data) + (", noisy" if data["noisy"] else "")
+    if all(mode.get("distribution") == "rackspan" for mode in modes.values()):
+        title = f"Rackspan, {title}"
+    return {"title": title[0].upper() + title[1:], "bars": bars}
+
+
+def _cpu_time(data: dict[str, Any]) -> str:
+    ratio = (data["processor_time"] or {}).get("over_stock")
+    if not ratio or not is_answered(ratio["estimate"]):
+        return ""
+    return f"Rackspan's brokers used {ratio['estimate']:.1f} times the CPU time of stock Kafka's."
