@@ -14,7 +14,7 @@ from harness.common.wait import Pending, wait_for
 
 Places = Mapping[int, Sequence[int]]  # partition -> ids of its replicas, the preferred leader first
 SECONDS = 120.0
-_PREFERRED = 0  # the kind of election, in Kafka's protocol
+_PREFERRED, _UNCLEAN = 0, 1  # the kinds of election, in Kafka's protocol
 
 
 def places(cluster: KafkaCluster, topic: str) -> dict[int, list[int]]:
@@ -78,6 +78,23 @@ def lead(cluster: KafkaCluster, topic: str, partitions: Sequence[int], seconds: 
         return Pending("; ".join(words))
 
     wait_for(f"the preferred leaders of {topic} to lead", done, seconds, every=0.3)
+
+
+def elect_uncleanly(cluster: KafkaCluster, topic: str) -> bool:
+    """Elects any running replica where a partition has no leader; returns whether one had none. Raises WaitTimeout."""
+    requested: list[int] = []
+
+    def done() -> bool | Pending:
+        offline = [p.partition for p in _partitions(cluster, topic) if p.leader < 0]
+        if not offline:
+            return True
+        requested.extend(offline)
+        with _client(cluster) as admin:
+            admin.elect_leaders(_UNCLEAN, {topic: offline}, raise_errors=False)
+        return Pending(f"partitions {offline} have no leader")
+
+    wait_for(f"leaders of {topic}", done, SECONDS, every=0.3)
+    return bool(requested)
 
 
 def _partitions(cluster: KafkaCluster, topic: str) -> list[Partition]:

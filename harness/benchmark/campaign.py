@@ -23,8 +23,8 @@ from yaml_input.located import overlaid, place_of
 class Part(Strict):
     """One workload of a campaign, with what is different about it here, or the outage scenario."""
 
-    scenario: Literal["outage"] | None = Field(
-        None, description="outage: measures rejected writes and when they resume"
+    scenario: Literal["outage", "site-loss"] | None = Field(
+        None, description="outage: measures rejected writes and when they resume; site-loss: counts lost records"
     )
     workload: str = Field("", description="a shipped workload, or a path relative to the campaign's folder")
     modes: list[str] = Field(default_factory=list, description="the modes to run; default: all")
@@ -49,7 +49,7 @@ class _File(Strict):
 
 @dataclass(frozen=True)
 class Outage:
-    """The outage scenario; `seconds` is the length of its stretches, None for its own."""
+    """The scenario of that name; `seconds` is the length of its stretches, None for its own."""
 
     name: str = "outage"
     backend: str = "local"
@@ -60,7 +60,9 @@ class Outage:
         return self if seconds is None else replace(self, seconds=seconds)
 
     def on(self, backend: str | None) -> Outage:
-        """A copy for another backend."""
+        """A copy for another backend. Raises RackspanError (exit code 2) if the scenario cannot run on it."""
+        if self.name == "site-loss" and backend not in (None, "local"):
+            raise usage_error("site-loss needs the local backend", observed=f"backend {backend}", do="remove --backend")
         return self if backend is None else replace(self, backend=backend)
 
 
@@ -75,6 +77,10 @@ class Campaign:
         """A copy with other lengths in every part."""
         parts = tuple(w.changed(rounds=rounds, seconds=seconds, warmup=warmup) for w in self.parts)
         return replace(self, parts=parts)
+
+    def with_controls(self) -> Campaign:
+        """A copy in which every workload has a control, unless it declines one."""
+        return replace(self, parts=tuple(p if isinstance(p, Outage) else p.with_control() for p in self.parts))
 
     def on(self, backend: str | None) -> Campaign:
         """A copy for another backend, or for those that its parts name; each must be able to do what its part needs.
@@ -114,7 +120,7 @@ def _part(campaign: Path, written: dict[str, Any], number: int, part: Part, mode
         observed = f"{line}no fault is injected into an existing cluster"
         raise usage_error(f"{where} is not valid", observed=observed, do="remove it, or run without --bootstrap-server")
     if part.scenario is not None:
-        return Outage()
+        return Outage(part.scenario)
     by_path = workload.is_yaml(Path(part.workload))
     path, data = workload.document(str(campaign.parent / part.workload) if by_path else part.workload)
     if isinstance(data, dict) and "parts" in data:

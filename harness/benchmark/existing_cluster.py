@@ -6,13 +6,16 @@ import os
 import re
 import secrets
 import tempfile
-from collections.abc import Iterator
+import zipfile
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from harness.benchmark.changed_settings import of_producers
 from harness.benchmark.existing_workload import ExistingWorkload
+from harness.benchmark.leader_moves import LeaderMoves
 from harness.benchmark.load_clients import LoadClients, load_clients, priority
 from harness.benchmark.mode_run import ModeClients, client_jvm, producers
 from harness.benchmark.modes import QUORUM, Mode
@@ -29,18 +32,24 @@ _ADDRESS = re.compile(r"(?:\w+://)?(?:[\w.-]+|\[[\w:.%]+\]):(\d{1,5})")
 # Settings for which the load client has a value of its own; a workload can change them, a command config cannot.
 _OVERRIDDEN = ("acks", "buffer.memory", "linger.ms", "max.block.ms", "key.serializer", "value.serializer")
 _MIN_REPLICAS = "min.insync.replicas"
+_PLACED_APART = (
+    "the cluster did not accept an explicit replica assignment and placed each topic itself, so a difference between "
+    "modes may be a difference between brokers."
+)
 
 
 @dataclass
 class ExistingCluster:
     """The address of a cluster and the file with its client properties. Raises RackspanError (exit code 2).
 
-    `left` collects the topics that runs could not delete, each with the reason.
+    `left` collects the topics that runs could not delete, each with the reason. `jars` are added to the class path of
+    every client, for login modules and other plugins.
     """
 
     bootstrap: str
     command_config: Path | None = None
     left: dict[str, str] = field(default_factory=dict)
+    jars: Sequence[Path] = ()
 
     def __post_init__(self) -> None:
         addresses = [_ADDRESS.fullmatch(address.strip()) for address in self.bootstrap.split(",")]
@@ -50,6 +59,13 @@ class ExistingCluster:
                 observed="an address with credentials" if "@" in self.bootstrap else repr(self.bootstrap),
                 do="give HOST:PORT, or several separated by commas",
             )
+        for jar in self.jars:
+            if ":" in str(jar) or not (jar.is_file() and zipfile.is_zipfile(jar)):
+                raise usage_error(
+                    f"cannot use the client jar {jar}",
+                    observed="its path has a colon" if ":" in str(jar) else "it is not a readable jar file",
+                    do="give the path of one jar with each --client-jar",
+                )
         file = self.command_config
         if file is not None and not (os.access(file, os.R_OK) and file.is_file()):
             raise usage_error(
@@ -109,6 +125,10 @@ def run_existing(
                 for mode in workload.modes
                 for name in mode.topics
             }
+        policies = [topic["settings"].get("cleanup.policy", "") for topic in created.values()]
+        if workload.load.keys is None and any("compact" in policy for policy in policies):  # the cluster's default
+            workload = workload.model_copy(update={"load": workload.load.model_copy(update={"keys": "uniform"})})
+        moves = LeaderMoves(topics.leaders, prefix)
         # The clients end before the topics are deleted: a broker may create a topic again for a producer.
         with create_run(runs, workload, seed, campaign, progress) as run, load_clients(run) as load:
             spec = _reported(workload, cluster, created) | {"campaign": campaign or {}}
@@ -116,7 +136,8 @@ def run_existing(
             seed = int(run.manifest["seed"])
             with progress.step(f"{len(workload.modes)} clients started"):
                 mode_runs = [_start(workload, mode, target, cluster, load, prefix, seed) for mode in workload.modes]
-            measure(run, workload, mode_runs, seed, progress)
+            measure(run, workload, mode_runs, seed, progress, moves.check)
+            run.update(spec=run.manifest["spec"] | {"warnings": [*spec["warnings"], *moves.warnings()]})
             with progress.step("clients stopped"):
                 load.stop()
     return run.path
@@ -127,7 +148,7 @@ def _own_topics(target: ExistingCluster, progress: Progress) -> Iterator[OwnTopi
     """The admin process. Its log is not kept, because libraries may print parts of the command config."""
     with tempfile.TemporaryDirectory(prefix="rackspan-topics-") as folder:
         libs = find("stock").home / "libs"
-        topics = OwnTopics(target.bootstrap, target.command_config, libs, Path(folder, "topics.log"))
+        topics = OwnTopics(target.bootstrap, target.command_config, libs, Path(folder, "topics.log"), target.jars)
         try:
             with topics:
                 yield topics
@@ -192,7 +213,9 @@ def _start(
         for produce in producers(workload, mode, target.bootstrap, seed)
     ]
     jvm = client_jvm(workload, "full")
-    return _ExistingModeRun(mode, tuple(load.start(produce, cluster, jvm=jvm, nice=priority()) for produce in wanted))
+    return _ExistingModeRun(
+        mode, tuple(load.start(produce, cluster, jvm=jvm, nice=priority(), jars=target.jars) for produce in wanted)
+    )
 
 
 def _reported(workload: ExistingWorkload, cluster: _Connected, created: dict[str, dict[str, Any]]) -> dict[str, Any]:
@@ -205,6 +228,7 @@ def _reported(workload: ExistingWorkload, cluster: _Connected, created: dict[str
         if _MIN_REPLICAS in in_force:  # a record is never on more brokers than the topic has replicas
             in_force[_MIN_REPLICAS] = str(min(int(in_force[_MIN_REPLICAS]), replication))
         known = {"distribution": cluster.kind, "level": cluster.level, "cluster_defaults": in_force}
+        known["replicas"] = created[mode.name]["replicas"]
         modes.append({**mode.model_dump(), "label": mode.shown, "role": mode.recorded_role, **known})
     described = workload.model_dump(mode="json", exclude={"cluster"})
     leaders = sorted({rack for ids in replicas if (rack := cluster.racks.get(str(ids[0])))})
@@ -217,4 +241,7 @@ def _reported(workload: ExistingWorkload, cluster: _Connected, created: dict[str
         "client_niceness": priority(),
         "cluster_id": cluster.name,
         "replicas": replicas,
+        "keys": workload.key_distribution,
+        "changed_settings": of_producers(workload),
+        "warnings": [_PLACED_APART] if any(topic["replicas"] != replicas for topic in created.values()) else [],
     }

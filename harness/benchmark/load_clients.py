@@ -60,11 +60,12 @@ class LoadClients:
         jvm: tuple[str, ...] = (),
         nice: int = 0,
         beside: KafkaNode | None = None,
+        jars: Sequence[Path] = (),
     ) -> LoadClient:
         """Starts one producer on the cluster's own client libraries and waits until it has found its topic.
 
         `beside`: the node on whose host it runs, and from which it is as far from the other racks as that node.
-        `jvm`, `nice` and `beside` are of a process of its own, not of a run of the resident client.
+        `jvm`, `nice`, `beside` and extra `jars` are of a process of its own, not of a run of the resident client.
         Raises RackspanError (exit code 2) for a name that a producer of the run had before: it would write over what
         that one recorded.
         """
@@ -76,7 +77,7 @@ class LoadClients:
             )
         spec = replace(produce, out=self._folder / f"{produce.producer}.bin", control=True)
         log = self._run.logs / f"{produce.producer}.log"
-        process = self._run_client(spec.args(), cluster, log, jvm=jvm, nice=nice, beside=beside)
+        process = self._run_client(spec.args(), cluster, log, jvm=jvm, nice=nice, beside=beside, jars=jars)
         self._stack.enter_context(process)
         self._running[produce.producer] = process
         self._requested[produce.producer] = spec
@@ -93,11 +94,12 @@ class LoadClients:
         jvm: tuple[str, ...],
         nice: int = 0,
         beside: KafkaNode | None = None,
+        jars: Sequence[Path] = (),
     ) -> LoadClient:
         """A run of the resident client, if there is one, else a process."""
         if self._resident is not None:
             return self._resident.run(args, log)
-        command = java_command(load_jar(), cluster.distribution.home / "libs", args, jvm=jvm)
+        command = java_command(load_jar(), cluster.distribution.home / "libs", args, jvm=jvm, jars=jars)
         return LoadProcess(command if beside is None else beside.host.argv(command), log, nice=nice)
 
     def stop(self) -> list[dict[str, Any]]:

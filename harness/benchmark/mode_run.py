@@ -9,6 +9,7 @@ from pathlib import Path
 from confluent_kafka import KafkaException
 
 from harness.admin.topics import Topics
+from harness.benchmark.forecast import schedule_seconds
 from harness.benchmark.load_clients import LoadClients, priority
 from harness.benchmark.workload import Mode, Workload
 from harness.cluster.kafka_cluster import KafkaCluster
@@ -22,7 +23,6 @@ from harness.recording import electable_sets
 _JVM = {"quick": QUICK, "full": ("-XX:+UseSerialGC",)}
 _HEAP, _RAMP_HEAP = "-Xmx256m", "-Xmx640m"  # beyond what a mode can do, producers' buffers are full
 _HERE = ("local", "netns")  # backends whose processes are those of this machine
-_LONG_S = 1e7  # a client that counts needs no room for its records
 _ANSWERED_S = 120  # delivery.timeout.ms
 
 
@@ -51,6 +51,18 @@ class ModeClients:
         """Waits until the paused clients have all their answers: the next mode must not share with their backlog."""
         for client in self.clients:
             _wait_answered(client)
+
+    def require_acknowledged(self) -> None:
+        """Raises RackspanError if every record that one of its clients has sent so far failed."""
+        for totals in (client.totals() for client in self.clients):
+            if totals["errors"] and not totals["acked"]:
+                raise RackspanError(
+                    f"every record of mode {self.mode.name} was rejected",
+                    observed=", ".join(f"{records:,} {error}" for error, records in totals["errors"].items()),
+                    do="set `load.keys` if the brokers compact topics by default"
+                    if "INVALID_RECORD" in totals["errors"]
+                    else "check the topic and producer settings of the mode, and that this user may write",
+                )
 
 
 @dataclass(frozen=True)
@@ -102,7 +114,7 @@ def start_mode(workload: Workload, mode: Mode, cluster: KafkaCluster, load: Load
     cluster.backend.enter()  # another cluster may have a network of its own with the same addresses
     topics = Topics(bootstrap)
     assignments = dict.fromkeys(mode.topics, replicas)
-    if workload.topic.idle_partitions:
+    if workload.topic.idle_partitions and mode.role != "control":  # a control must not burden the baseline's cluster
         assignments[f"{mode.name}.idle"] = list(islice(cycle(replicas), workload.topic.idle_partitions))
     for topic, assignment in assignments.items():
         try:
@@ -131,14 +143,15 @@ def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list
     """The producer of a mode that is measured, and its background producer where it has one."""
     # A partitioner has no effect on records that name their partition. All modes must spread their records alike.
     given = (name for other in workload.modes for name in workload.load.settings | other.settings)
-    spread = "sticky" if any(name.startswith("partitioner.") for name in given) else "round-robin"
+    keyed = workload.key_distribution != "none"
+    spread = "sticky" if keyed or any(name.startswith("partitioner.") for name in given) else "round-robin"
     measured = Produce(
         mode.name,
         bootstrap,
         mode.name,
         Path(),
         rate=workload.ramp.rates[0] if workload.ramp else workload.load.rate,
-        duration=_LONG_S if workload.record == "histogram" else 3600,
+        duration=schedule_seconds(workload),
         arrivals=workload.load.arrivals,
         seed=seed,
         size=workload.load.size,
@@ -151,6 +164,10 @@ def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list
         histogram=workload.record == "histogram",
         consume=workload.consume,
         properties=workload.load.settings | mode.settings,
+        compressibility=workload.load.compressibility,
+        payload_file=Path(workload.load.payload_file) if workload.load.payload_file else None,
+        keys=workload.key_distribution,
+        key_count=workload.load.key_count,
     )
     if mode.background is None:
         return [measured]

@@ -8,17 +8,26 @@ from __future__ import annotations
 
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, nullcontext
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
 from harness.admin.topics import MIN_RACKS, Topics
-from harness.benchmark.load_clients import LoadClients, load_clients, resident_of
-from harness.benchmark.stock_twin import StockTwin, stock_twin, topic_of
+from harness.benchmark.changed_settings import of_cluster, of_producers
+from harness.benchmark.cpu_usage import CpuTicks
+from harness.benchmark.load_clients import LoadClients, load_clients
+from harness.benchmark.stock_twin import (
+    PRODUCER,
+    Pair,
+    StockTwin,
+    in_each,
+    running_side,
+    stock_spec,
+    stock_twin,
+    topic_of,
+)
 from harness.cluster.kafka_cluster import KafkaCluster
-from harness.common.errors import usage_error
 from harness.common.progress import Progress
 from harness.common.wait import Pending, pause, wait_for
 from harness.faults.process import heal, reported
@@ -71,20 +80,19 @@ def run_outage(
     campaign: dict[str, Any] | None = None,
     progress: Progress | None = None,
     with_stock: bool = False,
+    pair: Pair | None = None,
 ) -> Path:
     """Brings a cluster up, takes racks away under load, and returns the run folder; about 70 s.
 
     Three producers with acks=all differ in patience: one waits through the outage, one gives a record up after 3 s, one
-    never retries and so shows every refusal as it comes. `with_stock` adds a stock cluster with a copy of the first
-    producer, and needs the local backend. Raises RackspanError; the run folder is then marked failed.
+    never retries and so shows every refusal as it comes. `with_stock` adds a stock cluster with the same
+    producers, and needs the local backend. With a `pair`, its clusters are used instead of new ones.
+    Raises RackspanError; the run folder is then marked failed.
     """
     progress = progress or Progress()
-    spec = spec or parse(THREE_RACKS)
-    if with_stock and spec.backend != "local":
-        observed = f"backend {spec.backend}"
-        raise usage_error(
-            "cannot run a stock cluster next to the outage", observed=observed, do="use the local backend"
-        )
+    spec = pair.rackspan.cluster.state.spec if pair else spec or parse(THREE_RACKS)
+    if with_stock:
+        stock_spec(spec)  # fails before anything starts
     times = stretches or Stretches()
     described: dict[str, Any] = {
         "cluster": spec.model_dump(),
@@ -92,15 +100,16 @@ def run_outage(
         MIN_RACKS: NEEDED,
         "rate": rate,
         "stretches": vars(times),
+        "changed_settings": [*of_cluster(spec), *of_producers()],
     }
     described["campaign"] = campaign or {}
     with (
         RunFolder.create(runs, "outage", kind="outage", spec=described) as run,
-        KafkaCluster.running(spec, progress=progress) as cluster,
-        resident_of(cluster) as resident,
-        load_clients(run, resident) as load,
+        nullcontext(pair.rackspan) if pair else running_side(spec, progress) as side,
+        load_clients(run, side.resident) as load,
         ExitStack() as stack,
     ):
+        cluster, resident = side.cluster, side.resident
         run.update(versions=cluster.distribution.versions("distribution"), patches=cluster.distribution.patches)
         racks = topic_racks(cluster.plan)
         # An admin client remembers one broker; were that in a lost rack, a change would wait for it in vain.
@@ -108,7 +117,8 @@ def run_outage(
         replicas = assignment([n for n in cluster.plan.brokers if n.rack in racks])
         for topic in (TOPIC, _WARM_UP):
             topics.create(topic, replicas, min_insync_racks=NEEDED, min_insync_replicas=2)
-        stock = stack.enter_context(stock_twin(spec, run, progress)) if with_stock else None
+        twin = stock_twin(spec, run, progress, pair.stock if pair else None)
+        stock = stack.enter_context(twin) if with_stock or pair else None
         if stock:
             for topic in (topic_of(TOPIC), _WARM_UP):
                 stock.create(topic, replicas)
@@ -151,30 +161,26 @@ def _warming_up(resident: ResidentClient, cluster: KafkaCluster, run: RunFolder,
 
 
 @contextmanager
-def _losing_racks(clusters: Sequence[KafkaCluster], run: RunFolder) -> Iterator[Callable[[str], None]]:
+def _losing_racks(
+    clusters: Sequence[KafkaCluster], run: RunFolder, progress: Progress
+) -> Iterator[Callable[[str], None]]:
     """Yields a function that kills a rack in each cluster. Unlike nested `rack_down` blocks, this restarts all racks
     together.
     """
     lost: dict[str, dict[str, Any]] = {}
 
-    def in_each(action: Callable[[KafkaCluster], None]) -> None:
-        with ThreadPoolExecutor(len(clusters)) as pool:
-            others = [pool.submit(action, cluster) for cluster in clusters[1:]]
-            action(clusters[0])
-            for other in others:
-                other.result()
-
     def lose(rack: str) -> None:
         data = lost[f"rack_down {rack}"] = reported(clusters[0], f"rack:{rack}")[1] | {"how": "kill"}
         run.event("fault", f"rack_down {rack}", "begin", data)
-        in_each(lambda cluster: cluster.kill(data["nodes"]))
+        in_each(clusters, lambda cluster: cluster.kill(data["nodes"]))
 
     try:
         yield lose
     finally:
         for name, data in lost.items():
             run.event("fault", name, "end", data)
-        in_each(lambda cluster: heal(cluster, [node for data in lost.values() for node in data["nodes"]]))
+        with progress.step("racks restarted"):
+            in_each(clusters, lambda cluster: heal(cluster, [node for data in lost.values() for node in data["nodes"]]))
         for name, data in lost.items():
             run.event("fault", f"{name} healed", "point", data)
 
@@ -188,7 +194,8 @@ def _start(load: LoadClients, cluster: KafkaCluster, rate: float, stock: StockTw
         replace(plain, producer="no-retry", delivery_timeout_ms=5000, retries=0),
     ]
     started = [load.start(produce, cluster) for produce in requested]
-    for process in [*started, *([stock.start_like(requested[0])] if stock else [])]:
+    names = [PRODUCER, *(f"{PRODUCER}-{produce.producer}" for produce in requested[1:])]
+    for process in [*started, *(map(stock.start_like, requested, names) if stock else [])]:
         process.resume()
     return started[-1]
 
@@ -204,8 +211,10 @@ def _story(
     cluster = clusters[0]
     with run.phase("steady"), progress.step(f"steady for {times.steady:g} s"):
         _acknowledged(witness, 0)
+        ticks = CpuTicks.now()
         pause(times.steady)
-    with _losing_racks(clusters, run) as lose:
+    run.update(spec=run.manifest["spec"] | {"cpu_busy": ticks.until(CpuTicks.now())["cpu_busy"]})
+    with _losing_racks(clusters, run, progress) as lose:
         if SPARE_RACK in topic_racks(cluster.plan):
             lose(SPARE_RACK)
             with run.phase("one-rack-lost"), progress.step(f"rack {SPARE_RACK} down, writes continue"):

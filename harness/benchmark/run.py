@@ -4,18 +4,19 @@ from __future__ import annotations
 
 import random
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack, nullcontext
 from pathlib import Path
 from typing import Any
 
 from harness.admin.reassignment import lead
+from harness.benchmark import changed_settings
 from harness.benchmark.calm import wait_until_calm
 from harness.benchmark.cpu_usage import CpuTicks
 from harness.benchmark.earlier_runs import earlier_runs
 from harness.benchmark.load_clients import load_clients, priority
 from harness.benchmark.mode_run import ModeClients, ModeRun, start_mode
-from harness.benchmark.modes import ClusterKey
+from harness.benchmark.modes import ClusterKey, Mode
 from harness.benchmark.plan import fault_first, planned, take_turns, warmups
 from harness.benchmark.stalls import stall_seed, stalled
 from harness.benchmark.validity import late, reasons, saturated, too_late
@@ -35,6 +36,10 @@ from harness.spec.rackspan_level import at_level
 
 _RTT_SAMPLES, _RTT_ROUNDS = 15, 4
 _CALM, _CALM_SAMPLES = 0.5, 12  # share of the processors; at most a minute
+_TURNED_OFF = (
+    "the benchmark sets {} to keep the paused follower in the ISR, so acks=all waits longer than with Rackspan's "
+    "defaults. Set `fault.keep_in_isr: false` to measure the defaults."
+)
 
 
 def run_bench(
@@ -54,11 +59,19 @@ def run_bench(
     progress = progress or Progress()
     kinds = list(dict.fromkeys(m.cluster_key for m in workload.modes))
     specs = {kind: cluster_spec(workload, *kind[:2], number, dict(kind[2])) for number, kind in enumerate(kinds)}
+    turned_off = {name: value for mode in workload.modes for name, value in _turned_off(workload, mode).items()}
+    named = ", ".join(f"{name}={value}" for name, value in turned_off.items())
+    warnings = [_TURNED_OFF.format(named)] if turned_off else []
+    for warning in warnings:
+        progress.note(f"warning: {warning}")
+    changed = changed_settings.rows("brokers", turned_off, "keeps the paused follower in the ISR")
+    changed += [*changed_settings.of_cluster(workload.cluster), *changed_settings.of_producers(workload)]
+    described = {"campaign": campaign or {}, "warnings": warnings, "changed_settings": changed}
     with create_run(runs, workload, seed, campaign, progress) as run, ExitStack() as stack:
         seed = int(run.manifest["seed"])
         clusters = {kind: stack.enter_context(KafkaCluster.running(s, progress=progress)) for kind, s in specs.items()}
         run.update(
-            spec={**_reported(workload, clusters), "campaign": campaign or {}},
+            spec=_reported(workload, clusters) | described,
             versions={k: v for (kind, *_), c in clusters.items() for k, v in c.distribution.versions(kind).items()},
             patches=list(dict.fromkeys(name for c in clusters.values() for name in c.distribution.patches)),
         )
@@ -93,7 +106,12 @@ def create_run(
 
 
 def measure(
-    run: RunFolder, workload: Workload, mode_runs: Sequence[ModeClients], seed: int, progress: Progress
+    run: RunFolder,
+    workload: Workload,
+    mode_runs: Sequence[ModeClients],
+    seed: int,
+    progress: Progress,
+    after_block: Callable[[int], None] = lambda round_number: None,
 ) -> None:
     """Warms the modes up and runs all rounds. Faults and broker measurements apply only to a `ModeRun`."""
     for places, seconds in warmups(workload):
@@ -103,7 +121,9 @@ def measure(
             _warm_up(run, sending, workload, seed, seconds)
 
     def turn(block: int, number: int, mode: int) -> list[str]:
-        return _turn(run, workload, mode_runs[mode], block, number, seed, progress)
+        invalid = _turn(run, workload, mode_runs[mode], block, number, seed, progress)
+        after_block(number)
+        return invalid
 
     take_turns(workload.blocks, len(mode_runs), seed, turn)
 
@@ -118,7 +138,7 @@ def cluster_spec(
     stem = workload.cluster.name if "name" in workload.cluster.model_fields_set else workload.name
     changes: dict[str, Any] = {"name": f"bench-{number}-{stem}"[:40].rstrip("-"), "distribution": distribution}
     changes["broker"] = {**workload.cluster.broker, **(broker or {})}
-    if workload.fault is not None and workload.fault.how == "pause":
+    if workload.holds_follower:
         # A block is valid only if the paused follower stays in the ISR.
         unset = known_settings(find(distribution)).keys() - workload.cluster.settings.keys()
         changes["broker"] = {name: value for name, value in TIMEOUTS_ONLY.items() if name in unset} | changes["broker"]
@@ -127,6 +147,12 @@ def cluster_spec(
     if workload.oracle:
         changes["debug"] = [*workload.cluster.debug, *follower_fetches.LOGGERS, *awaited_sets.LOGGERS]
     return workload.cluster.model_copy(update=changes)
+
+
+def _turned_off(workload: Workload, mode: Mode) -> dict[str, str]:
+    """The broker settings of a mode's cluster that the workload does not name."""
+    settings = cluster_spec(workload, mode.distribution, mode.level, 0, mode.broker).broker
+    return {name: value for name, value in settings.items() if name not in workload.cluster.broker | mode.broker}
 
 
 def _reported(workload: Workload, clusters: Mapping[ClusterKey, KafkaCluster]) -> dict[str, Any]:
@@ -147,6 +173,8 @@ def _reported(workload: Workload, clusters: Mapping[ClusterKey, KafkaCluster]) -
     backend = next(iter(clusters.values())).backend.name
     return {
         "workload": {**workload.model_dump(mode="json"), "modes": modes},
+        "keys": workload.key_distribution,
+        "replicas": workload.replicas(next(iter(clusters.values())).plan.brokers),
         "broker_racks": brokers,
         "rtt_ms": workload.rtt_ms(),
         "backend": backend,
@@ -175,6 +203,7 @@ def _warm_up(run: RunFolder, mode_runs: list[ModeClients], workload: Workload, s
         run.event("phase", "warmup", "end", {"mode": mode_run.mode.shown, "producer": mode_run.mode.name})
     for mode_run in mode_runs:
         mode_run.wait_answered()
+        mode_run.require_acknowledged()
 
 
 def _turn(
@@ -299,6 +328,7 @@ def _part(
     ended_mono_ns = time.monotonic_ns()  # counting swaps reads the metadata log, which is no part of the block
     took, acked = (ended["mono_ns"] - begun["mono_ns"]) / 1e9, ended["acked"] - begun["acked"]
     observed |= {"acked": acked, "acked_per_s": round(acked / took, 1), "lag_p99_us": ended["lag_p99_us"]}
+    observed["compression_rate"] = round(mode_run.client.compression_rate(), 4)
     if workload.ramp is not None:
         observed["p99_us"] = ended["p99_us"]
         observed["beyond"] = beyond(workload.ramp, workload.limits, data["rate"], observed, first or observed)

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, replace
 
 from harness.admin.topics import Topics
 from harness.benchmark.load_clients import LoadClients, load_clients, resident_of
 from harness.cluster.kafka_cluster import KafkaCluster
+from harness.common.errors import usage_error
 from harness.common.progress import Progress
 from harness.load.client import LoadClient
 from harness.load.command import Produce
@@ -18,6 +20,22 @@ from harness.spec.cluster_spec import ClusterSpec
 
 PRODUCER = "stock"
 EVENT = "stock-comparison"
+
+
+@dataclass(frozen=True)
+class Side:
+    """A running cluster, and the process of its producers."""
+
+    cluster: KafkaCluster
+    resident: ResidentClient
+
+
+@dataclass(frozen=True)
+class Pair:
+    """Two clusters that differ only in their distribution. Several scenes can use them in turn."""
+
+    rackspan: Side
+    stock: Side
 
 
 @dataclass(frozen=True)
@@ -33,10 +51,10 @@ class StockTwin:
         """Creates a topic that requires two replicas, the nearest that stock Kafka has to requiring two racks."""
         Topics(self.cluster.bootstrap).create(topic, replicas, min_insync_replicas=2)
 
-    def start_like(self, produce: Produce) -> LoadClient:
+    def start_like(self, produce: Produce, name: str = PRODUCER) -> LoadClient:
         """Starts a producer with the same settings, and notes that the report is to compare the two."""
-        self.run.event("note", EVENT, "point", {"producer": PRODUCER, "compared_with": produce.producer})
-        copy = replace(produce, producer=PRODUCER, bootstrap=self.cluster.bootstrap, topic=topic_of(produce.topic))
+        self.run.event("note", EVENT, "point", {"producer": name, "compared_with": produce.producer})
+        copy = replace(produce, producer=name, bootstrap=self.cluster.bootstrap, topic=topic_of(produce.topic))
         return self.load.start(copy, self.cluster)
 
 
@@ -45,15 +63,50 @@ def topic_of(topic: str) -> str:
     return f"{topic}-{PRODUCER}"
 
 
+def stock_spec(spec: ClusterSpec) -> ClusterSpec:
+    """A stock cluster with the layout and timeouts of `spec`. Raises RackspanError (exit code 2)."""
+    if spec.backend != "local":
+        observed = f"backend {spec.backend}"
+        raise usage_error(
+            "cannot run a stock cluster next to the outage", observed=observed, do="use the local backend"
+        )
+    return spec.model_copy(update={"name": f"{spec.name[:34]}-stock", "distribution": "stock", "metrics": False})
+
+
 @contextmanager
-def stock_twin(spec: ClusterSpec, run: RunFolder, progress: Progress) -> Iterator[StockTwin]:
-    """Runs a stock cluster with the layout and timeouts of `spec` during the block. Raises RackspanError."""
-    stock = spec.model_copy(update={"name": f"{spec.name[:34]}-stock", "distribution": "stock", "metrics": False})
+def running_side(spec: ClusterSpec, progress: Progress) -> Iterator[Side]:
+    """Runs a cluster during the block. Raises RackspanError."""
+    with KafkaCluster.running(spec, progress=progress) as cluster, resident_of(cluster) as resident:
+        yield Side(cluster, resident)
+
+
+@contextmanager
+def running_pair(spec: ClusterSpec, progress: Progress) -> Iterator[Pair]:
+    """Runs the cluster and its stock twin during the block. Raises RackspanError."""
+    twin = stock_spec(spec)
+    with running_side(spec, progress) as ours, running_side(twin, progress) as stock:
+        ours.cluster.progress = stock.cluster.progress = Progress()  # a scene reports its steps once for both
+        yield Pair(ours, stock)
+
+
+@contextmanager
+def stock_twin(
+    spec: ClusterSpec, run: RunFolder, progress: Progress, running: Side | None = None
+) -> Iterator[StockTwin]:
+    """Runs the stock twin of `spec` during the block, unless it is `running` already. Raises RackspanError."""
     with (
-        KafkaCluster.running(stock, progress=progress) as cluster,
-        resident_of(cluster) as resident,
-        load_clients(run, resident) as load,
+        nullcontext(running) if running else running_side(stock_spec(spec), progress) as side,
+        load_clients(run, side.resident) as load,
     ):
-        run.update(versions=run.manifest["versions"] | cluster.distribution.versions("stock"))
-        cluster.progress = Progress()  # its later steps repeat those of the other cluster
-        yield StockTwin(cluster, resident, load, run)
+        run.update(versions=run.manifest["versions"] | side.cluster.distribution.versions("stock"))
+        side.cluster.progress = Progress()  # its later steps repeat those of the other cluster
+        yield StockTwin(side.cluster, side.resident, load, run)
+
+
+def in_each(clusters: Sequence[KafkaCluster], action: Callable[[KafkaCluster], object]) -> None:
+    """Applies the action to all clusters at the same time."""
+    with ThreadPoolExecutor(len(clusters)) as pool:
+        others = [pool.submit(action, cluster) for cluster in clusters[1:]]
+        action(clusters[0])
+        for other in others:
+            other.result()

@@ -34,7 +34,7 @@ def reasons(workload: Workload, observed: Mapping[str, Any]) -> list[str]:
         found.append(f"{observed['steal']:.0%} of the CPU time was stolen by the host")
     if observed.get("rtt_off", 0) > limits.rtt_off:
         found.append(f"round-trip times between racks were off by up to {observed['rtt_off']:.0%}")
-    paused = workload.fault is not None and workload.fault.how == "pause" and "isr" in observed
+    paused = workload.holds_follower and "isr" in observed
     if paused and observed["isr"] < observed["replicas"]:
         found.append(f"the paused follower left the ISR: {observed['isr']} in sync at the end")
     if workload.stalls is not None and observed["stalls"] == 0:

@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Container
-from itertools import cycle, islice, pairwise
+from itertools import count, cycle, islice, pairwise
 from pathlib import Path
 from typing import Literal
 
 from pydantic import Field, ValidationInfo, field_validator, model_validator
 
 from harness.backends import BACKENDS
+from harness.benchmark.load_plan import Load as Load
 from harness.benchmark.modes import Background as Background
-from harness.benchmark.modes import LoadSettings
 from harness.benchmark.modes import Mode as Mode
 from harness.benchmark.modes import Role as Role
 from harness.common.errors import environment_error, usage_error
@@ -24,7 +24,7 @@ from harness.spec.links import LinkState, resolve
 from harness.spec.replica_assignment import assignment
 from harness.spec.topology import Node, plan
 from yaml_input.errors import InvalidValue
-from yaml_input.values import Bytes, Kibibytes, Milliseconds, Seconds, Share
+from yaml_input.values import Milliseconds, Seconds, Share
 
 SHIPPED = project_root() / "campaigns"
 
@@ -33,37 +33,10 @@ class TopicPlan(Strict):
     """The topic, which is the same for every mode."""
 
     partitions: int = Field(1, ge=1, le=1000)
-    idle_partitions: int = Field(0, ge=0, le=5000, description="of a second topic of each mode, which nobody writes")
+    idle_partitions: int = Field(0, ge=0, le=5000, description="of an unused topic of each mode but the control")
     replication: int = Field(3, ge=1, le=9)
     leaders: list[str] = Field(min_length=1, description="racks whose brokers lead")
     settings: TopicSettings = Field(default_factory=dict)
-
-
-class Load(Strict):
-    """Records per second, bytes of a value. Open loop: no record waits for the answer of another one."""
-
-    rate: float = Field(gt=0, le=100_000)
-    size: Bytes = Field(200, ge=64, le=1_000_000)
-    arrivals: Literal["fixed", "poisson"] = Field(
-        "fixed",
-        description="due times evenly spaced, or of a Poisson process drawn by the run's seed, with the same gaps for "
-        "all modes of a round: even spacing can stay in step with the followers' fetches",
-    )
-    connections: int = Field(
-        1,
-        ge=1,
-        le=100,
-        description="producers that share the rate: below level 3 a broker answers one request of a connection at a "
-        "time, so each must send seldom enough that its records do not wait for one another",
-    )
-    unanswered_kib: Kibibytes | None = Field(
-        None,
-        ge=64,
-        le=1_000_000,
-        description="makes it a closed loop: each producer waits while so much of what it sent has no answer, as "
-        "kafka-producer-perf-test does at full speed",
-    )
-    settings: LoadSettings = Field(default_factory=dict, description="settings of the producers of all modes")
 
 
 class BlockFault(Strict):
@@ -73,6 +46,9 @@ class BlockFault(Strict):
     target: str = Field(description="a broker such as c1, or a rack such as rack:c")
     seconds: Seconds = Field(20, gt=0, le=600)
     recover: Seconds = Field(3, ge=0, le=600)
+    keep_in_isr: bool = Field(
+        True, description="a paused follower must stay in the ISR, so early removal and early fencing are turned off"
+    )
 
 
 class Stalls(Strict):
@@ -120,6 +96,7 @@ class Limits(Strict):
     cpu_busy: Share = Field(0.9, gt=0, le=1)
     steal: Share = Field(0.05, ge=0, le=1)
     rtt_off: Share = Field(0.10, gt=0, le=1, description="share by which a measured round-trip time may be off")
+    keep_noisy: bool = Field(True, description="if most blocks exceed these limits, report them, without a verdict")
 
 
 class Workload(Strict):
@@ -134,6 +111,7 @@ class Workload(Strict):
     topic: TopicPlan
     load: Load
     modes: list[Mode] = Field(min_length=2, max_length=100)
+    control: bool = Field(True, description="`rackspan bench` measures the baseline twice if no mode is the control")
     blocks: Blocks = Blocks()  # type: ignore[call-arg]
     fault: BlockFault | None = None
     stalls: Stalls | None = None
@@ -228,6 +206,38 @@ class Workload(Strict):
         if self.ramp is not None and self.record != "histogram":
             raise InvalidValue(["ramp"], "a ramp needs `record: histogram`")
         return self
+
+    @model_validator(mode="after")
+    def _keys_fit(self) -> Workload:
+        if self.load.keys == "none" and self._is_compacted():
+            raise InvalidValue(["load", "keys"], "a compacted topic rejects records without a key")
+        return self
+
+    def _is_compacted(self) -> bool:
+        defaults = self.cluster.settings | self.cluster.broker
+        settings = [defaults | mode.broker | self.topic.settings | mode.topic for mode in self.modes]
+        return any("compact" in each.get("cleanup.policy", each.get("log.cleanup.policy", "")) for each in settings)
+
+    @property
+    def key_distribution(self) -> str:
+        """The keys of all modes: none, uniform or skewed."""
+        return self.load.keys or ("uniform" if self._is_compacted() else "none")
+
+    @property
+    def holds_follower(self) -> bool:
+        """True if a paused follower is to stay in the ISR."""
+        return self.fault is not None and self.fault.how == "pause" and self.fault.keep_in_isr
+
+    def with_control(self) -> Workload:
+        """A copy that measures the baseline a second time, unless it does so already or declines it."""
+        if not self.control or any(mode.recorded_role == "control" for mode in self.modes):
+            return self
+        baseline = next(mode for mode in self.modes if mode.role == "baseline")
+        taken = {text for mode in self.modes for text in (mode.name, mode.shown)}
+        ends = (f"-{number}" if number > 1 else "" for number in count(1))
+        names = ({"name": f"again{end}", "label": f"{baseline.shown} once more{end}"} for end in ends)
+        free = next(named for named in names if taken.isdisjoint(named.values()))
+        return self.model_copy(update={"modes": [*self.modes, baseline.model_copy(update=free | {"role": "control"})]})
 
     def faulted(self, brokers: tuple[Node, ...]) -> list[Node]:
         """The brokers that the fault takes away."""

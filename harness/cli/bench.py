@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import math
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
@@ -11,11 +12,13 @@ import typer
 
 from harness.backends import BACKENDS
 from harness.benchmark import campaign as campaigns
+from harness.benchmark import forecast
 from harness.benchmark import workload as workloads
 from harness.benchmark.campaign import Campaign, Outage
 from harness.benchmark.existing_workload import ExistingWorkload
 from harness.benchmark.workload import Workload
 from harness.cli import report
+from harness.cli.measured import require_measured
 from harness.cli.network_rights import acquire_network_rights
 from harness.cli.options import BlockOption, ReportFolderOption, RoundsOption, WarmupOption
 from harness.cli.output import ConsoleProgress, err, out
@@ -29,6 +32,8 @@ from harness.spec.cluster_spec import parse
 
 if TYPE_CHECKING:
     from harness.benchmark.existing_cluster import ExistingCluster
+
+_SCENARIO_S = 120
 
 
 def complete_workload(incomplete: str) -> list[str]:
@@ -72,13 +77,26 @@ def bench(
             show_default="none",
         ),
     ] = None,
+    client_jar: Annotated[
+        list[Path] | None,
+        typer.Option(
+            metavar="FILE",
+            help="A jar for the clients of the existing cluster, such as a login module. Can be repeated.",
+            show_default="none",
+        ),
+    ] = None,
+    no_control: Annotated[
+        bool,
+        typer.Option("--no-control", help="Do not add a second run of the baseline, which every verdict needs."),
+    ] = False,
 ) -> None:
     """Benchmark producer modes on a real cluster, in alternating blocks, and write a report."""
-    target = _existing(bootstrap_server, command_config, backend)
+    target = _existing(bootstrap_server, command_config, backend, client_jar or [])
     chosen = campaigns.load(workload, ExistingWorkload if target else Workload)
     chosen = chosen.changed(rounds=rounds, seconds=block, warmup=warmup).on(backend)
     to = to or output_root() / "build" / "bench" / chosen.name
     report.check_folder(to)
+    chosen = chosen if no_control else chosen.with_controls()
     progress = ConsoleProgress()
     backends = {part.backend if isinstance(part, Outage) else part.cluster.backend for part in chosen.parts}
     install([JAVA, *([NETWORKS] if "netns" in backends else [])], progress)
@@ -86,6 +104,7 @@ def bench(
         _build_clients(progress)
     elif "netns" in backends:
         acquire_network_rights()
+    _announce(chosen, progress)
     runs, failed = _parts(chosen, seed, progress, target)
     for line in failed:
         err.print(f"not measured: {line}", markup=False)
@@ -101,23 +120,38 @@ def bench(
             observed="; ".join(f"{name}: {reason}" for name, reason in target.left.items()),
             do="delete them with `kafka-topics.sh --delete`",
         )
+    require_measured(reported, page)
     if failed:
         raise typer.Exit(Exit.FAILED)
 
 
-def _existing(bootstrap: str | None, command_config: Path | None, backend: str | None) -> ExistingCluster | None:
+def _announce(chosen: Campaign, progress: ConsoleProgress) -> None:
+    """Says what the parts will take. Raises RackspanError (exit code 2) for one that cannot be recorded."""
+    total = 0.0
+    for number, part in enumerate(chosen.parts):
+        total += _SCENARIO_S + 4 * (part.seconds or 0) if isinstance(part, Outage) else forecast.seconds(part)
+        if isinstance(part, Workload) and part not in chosen.parts[:number]:
+            forecast.schedule_seconds(part)
+            progress.note(forecast.announcement(part, chosen.parts.count(part)))
+    if chosen.parts[1:] or isinstance(chosen.parts[0], Outage):
+        progress.note(f"{chosen.name}: about {math.ceil(total / 60)} min in total")
+
+
+def _existing(
+    bootstrap: str | None, command_config: Path | None, backend: str | None, jars: list[Path]
+) -> ExistingCluster | None:
     """The cluster that the options name, if any. Raises RackspanError (exit code 2)."""
     if bootstrap is None:
-        if command_config is not None:
-            observed = "no --bootstrap-server"
-            raise usage_error("--command-config needs an existing cluster", observed=observed, do="give both options")
+        if command_config is not None or jars:
+            option, observed = "--client-jar" if jars else "--command-config", "no --bootstrap-server"
+            raise usage_error(f"{option} needs an existing cluster", observed=observed, do="give both options")
         return None
     if backend is not None:
         observed = "--backend together with --bootstrap-server"
         raise usage_error("an existing cluster has no backend", observed=observed, do="remove one of the options")
     from harness.benchmark.existing_cluster import ExistingCluster  # here: every command would wait for this import
 
-    return ExistingCluster(bootstrap, command_config)
+    return ExistingCluster(bootstrap, command_config, jars=jars)
 
 
 def _build_clients(progress: ConsoleProgress) -> None:
@@ -163,15 +197,27 @@ def _run(
     progress: ConsoleProgress,
     target: ExistingCluster | None,
 ) -> Path:
+    from harness.benchmark import site_loss
     from harness.benchmark.existing_cluster import run_existing
     from harness.benchmark.outage import Stretches, run_outage
     from harness.benchmark.run import run_bench  # here: every command would wait for this import
+    from harness.benchmark.stock_twin import running_pair
 
     if isinstance(part, ExistingWorkload):
         assert target is not None
         return run_existing(report.runs_folder(), part, target, seed=seed, campaign=campaign, progress=progress)
     if isinstance(part, Workload):
         return run_bench(report.runs_folder(), part, seed=seed, campaign=campaign, progress=progress)
+    if part.name == site_loss.NAME:
+        with running_pair(parse(site_loss.TWO_SITES), progress) as pair:
+            return site_loss.run_site_loss(
+                report.runs_folder(),
+                pair,
+                careful=True,
+                seconds=part.seconds or 10,
+                campaign=campaign,
+                progress=progress,
+            )
     spec = parse({"name": part.name, "backend": part.backend})
     stretches = None if part.seconds is None else Stretches(*[part.seconds] * 4)
     return run_outage(report.runs_folder(), spec=spec, stretches=stretches, campaign=campaign, progress=progress)

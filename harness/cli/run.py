@@ -13,6 +13,7 @@ import typer
 from harness.benchmark import workload
 from harness.benchmark.workload import Workload
 from harness.cli import report
+from harness.cli.measured import require_measured
 from harness.cli.network_rights import acquire_network_rights
 from harness.cli.options import BlockOption, ReportFolderOption, ResultsOption, RoundsOption, WarmupOption
 from harness.cli.output import ConsoleProgress, err, out
@@ -30,17 +31,21 @@ from harness.test_runner.stage_list import plan_stages
 
 FAR_RACK, PAUSED_FOLLOWER, ONE_PRODUCER = "far-rack", "paused-follower", "one-producer"
 # Records per second of each producer of the outage. More would make two clusters queue for two CPUs.
-OUTAGE_RATE = 30.0
+OUTAGE_RATE = 20.0
 # Of the outage of a trial run: as many records as its page needs.
-TRIAL_RATE = 20.0
+TRIAL_RATE = 14.0
+# Seconds of each stage of the site loss.
+LOSS_SECONDS = 3.0
 # As many rounds as a verdict needs, and as many records as a p99 needs.
-SHORT_ROUNDS, SHORT_SECONDS, SHORT_WARMUP = 6, 4.0, 15.0
+SHORT_ROUNDS, SHORT_SECONDS, SHORT_WARMUP = 6, 3.4, 15.0
 # Seconds of warm-up in turns that suffice without the optimizing compiler.
-QUICK_TURNS = 30.0
+QUICK_TURNS = 12.0
 # Seconds of warm-up of all modes at once, and rounds that may replace invalid ones.
 QUICK_WARMUP, SPARE_ROUNDS = 4.0, 2
-# The far rack gets its 10,000 records per mode from a higher rate. One producer needs only enough for a median.
-FAR_RATE, FAR_SECONDS, ONE_PRODUCER_SECONDS, ONE_PRODUCER_WARMUP = 227.0, 7.4, 2.0, 8.0
+# Both comparisons get their 10,000 records per mode from a higher rate. One producer sends them in few requests, and
+# they are small enough that stock Kafka keeps up with batches of the default size.
+FAR_RATE, FAR_SECONDS = 337.0, 5.0
+ONE_PRODUCER_RATE, ONE_PRODUCER_SIZE, ONE_PRODUCER_SECONDS, ONE_PRODUCER_WARMUP = 853.0, 64, 2.0, 6.0
 
 
 def comparisons() -> tuple[Workload, Workload]:
@@ -53,10 +58,17 @@ def shortened() -> tuple[Workload, Workload, Workload]:
     """The two comparisons and the one with stock Kafka, with the lengths that the main job can afford."""
     far, paused = comparisons()
     far = far.model_copy(update={"load": far.load.model_copy(update={"rate": FAR_RATE})})
+    assert paused.fault is not None
+    modes = [mode for mode in paused.modes if mode.role != "least"]
+    paused = paused.model_copy(update={"modes": modes, "fault": paused.fault.model_copy(update={"recover": 1})})
+    one = workload.load(ONE_PRODUCER).with_control()
+    one = one.model_copy(
+        update={"load": one.load.model_copy(update={"rate": ONE_PRODUCER_RATE, "size": ONE_PRODUCER_SIZE})}
+    )
     return (
         _with_blocks(far, seconds=FAR_SECONDS, warmup=QUICK_WARMUP),
         _with_blocks(paused),
-        _with_blocks(workload.load(ONE_PRODUCER), seconds=ONE_PRODUCER_SECONDS, warmup=ONE_PRODUCER_WARMUP),
+        _with_blocks(one, seconds=ONE_PRODUCER_SECONDS, warmup=ONE_PRODUCER_WARMUP),
     )
 
 
@@ -119,6 +131,8 @@ def run(
 ) -> None:
     """Build, run the outage tests and the latency comparisons on real clusters, and write the report."""
     from harness.benchmark.outage import THREE_RACKS, Stretches, run_outage  # as in `compare`
+    from harness.benchmark.site_loss import run_site_loss
+    from harness.benchmark.stock_twin import running_pair
 
     far, paused, one_producer = (
         on_jvm(w.changed(rounds=rounds, seconds=block, warmup=warmup), jvm or "quick") for w in shortened()
@@ -139,16 +153,16 @@ def run(
     )
     if warmup is not None:
         stretches = replace(stretches, warm_up=min(warmup, stretches.warm_up))
-    runs = [
-        run_outage(report.runs_folder(), spec=spec, rate=rate, stretches=stretches, progress=progress, with_stock=True),
-        compare(report.runs_folder(), far, paused, progress),
-    ]
+    with running_pair(spec, progress) as pair:
+        outage = run_outage(report.runs_folder(), pair=pair, rate=rate, stretches=stretches, progress=progress)
+        loss = run_site_loss(report.runs_folder(), pair, rate=rate, seconds=block or LOSS_SECONDS, progress=progress)
+    runs = [loss, outage, compare(report.runs_folder(), far, paused, progress)]
     if beside_stock := _with_delays(report.runs_folder(), one_producer, "skipping the stock comparison", progress):
         runs.append(beside_stock)
     page = report.write(runs, to, progress)
     reported = json.loads(page.with_name("report.json").read_text(encoding="utf-8"))
-    outages = [part["outage"]["summary"] for part in reported["runs"] if part["outage"]]
-    for line in (reported["verdict"]["text"], *outages, *reported["headline"], *reported["promises"]):
+    answers = [question["answer"] for question in reported["questions"]]
+    for line in (*answers, *reported["headline"], *reported["warnings"]):
         err.print(line, markup=False)
     report_failures(folder)
     err.print(f"outage plan: {plan}", markup=False)
@@ -156,3 +170,4 @@ def run(
     if plan.failed:
         print(f"the outage plan failed; see {folder}", file=sys.stderr)
         raise typer.Exit(Exit.FAILED)
+    require_measured(reported, page)

@@ -70,6 +70,10 @@ class LoadClient(ABC):
         """The numbers of records until now: sent, acked, unanswered, and errors by name."""
         return self._steer("totals", "totals", timeout)
 
+    def compression_rate(self, timeout: float = 10) -> float:
+        """Compressed size / uncompressed size of the batches of the last 30 to 60 s; 0 without any."""
+        return float(self._steer("compression", "compression", timeout)["rate"])
+
     @abstractmethod
     def kill(self) -> None:
         """Ends the client at once, without a summary; the record file keeps everything recorded so far."""

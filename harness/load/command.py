@@ -23,10 +23,19 @@ def load_jar() -> Path:
 
 
 def java_command(
-    jar: Path, libs: Path, args: Sequence[str], *, java: str = "java", jvm: Sequence[str] = ("-Xmx256m",)
+    jar: Path,
+    libs: Path,
+    args: Sequence[str],
+    *,
+    java: str = "java",
+    jvm: Sequence[str] = ("-Xmx256m",),
+    jars: Sequence[Path] = (),
 ) -> list[str]:
-    """The full command line. ``libs`` is the distribution's libs folder: its kafka-clients is the client that runs."""
-    return [java, *jvm, "-cp", f"{jar}:{libs}/*", MAIN_CLASS, *args]
+    """The full command line. ``libs`` is the distribution's libs folder: its kafka-clients is the client that runs.
+
+    ``jars`` come last on the class path, so that a copy of kafka-clients in one of them has no effect.
+    """
+    return [java, *jvm, "-cp", ":".join(map(str, [jar, libs / "*", *jars])), MAIN_CLASS, *args]
 
 
 @dataclass(frozen=True)
@@ -46,6 +55,8 @@ class Produce:
     `transaction_records`: records come in transactions of so many each, with the producer's name as transactional id;
     `abort_every`: every so many of them are aborted. `command_config`: a file of client properties, which may be
     secret; the other values take precedence over it.
+    With `compressibility`, values are random except for that share; with `payload_file` they hold its lines. The
+    checker can verify values only without both. `keys` is uniform or skewed, over `key_count` keys.
     """
 
     producer: str
@@ -77,6 +88,10 @@ class Produce:
     abort_every: int | None = None
     properties: Mapping[str, str] = field(default_factory=dict)
     command_config: Path | None = None
+    compressibility: float | None = None
+    payload_file: Path | None = None
+    keys: str | None = None
+    key_count: int | None = None
 
     @property
     def consumed(self) -> Path:
@@ -114,6 +129,10 @@ class Produce:
             "transaction-records": self.transaction_records,
             "abort-every": self.abort_every,
             "command-config": self.command_config,
+            "compressibility": self.compressibility,
+            "payload-file": self.payload_file,
+            "keys": self.keys,
+            "key-count": self.key_count,
         }
         return ["produce", *_flags(options), *_properties(self.properties)]
 

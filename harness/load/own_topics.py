@@ -7,7 +7,7 @@ file. It deletes its topics when its input ends, and therefore also after this p
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -26,10 +26,12 @@ class OwnTopics(LoadProcess):
     Afterwards, `left` has the topics that may still exist, each with the reason.
     """
 
-    def __init__(self, bootstrap: str, command_config: Path | None, libs: Path, log: Path) -> None:
+    def __init__(
+        self, bootstrap: str, command_config: Path | None, libs: Path, log: Path, jars: Sequence[Path] = ()
+    ) -> None:
         args = ["topics", "--bootstrap", bootstrap]
         args += ["--command-config", str(command_config)] if command_config else []
-        super().__init__(java_command(load_jar(), libs, args, jvm=(*QUICK, "-Xmx128m")), log)
+        super().__init__(java_command(load_jar(), libs, args, jvm=(*QUICK, "-Xmx128m"), jars=jars), log)
         self.left: dict[str, str] = {}
         self._bootstrap = bootstrap
         self._requested: list[str] = []
@@ -47,13 +49,14 @@ class OwnTopics(LoadProcess):
             raise RackspanError(
                 f"cannot connect to the cluster at {self._bootstrap}",
                 observed=line["error"],
-                do="check the address, and the security settings in the file of --command-config",
+                do="check the address, and the security settings in the file of --command-config; "
+                "add the jar of a missing class with --client-jar",
             )
         return line
 
     def create(self, name: str, partitions: int, replication: int, settings: Mapping[str, str]) -> dict[str, Any]:
-        """Creates a topic on the same brokers as the first one. Returns its `replicas` by partition, and the
-        `settings` that define an acknowledgement. Raises RackspanError, also if the topic exists.
+        """Creates a topic on the same brokers as the first one, if allowed. Returns its `replicas` by partition,
+        and the `settings` that define an acknowledgement. Raises RackspanError, also if the topic exists.
         """
         words = [name, str(partitions), str(replication), *(f"{key}={value}" for key, value in settings.items())]
         self._requested.append(name)
@@ -65,6 +68,10 @@ class OwnTopics(LoadProcess):
                 do="check the topic settings of the workload, and that this user may create, write and delete topics",
             )
         return line
+
+    def leaders(self) -> dict[str, list[int]]:
+        """Returns the leader of each partition by topic, or nothing if the cluster did not respond."""
+        return dict(self._steer("leaders", "leaders", _SECONDS).get("leaders", {}))
 
     def __exit__(self, *error: object) -> None:
         # The process is not killed while it may have topics: after a second interrupt it deletes them by itself.

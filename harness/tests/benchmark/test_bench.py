@@ -42,6 +42,7 @@ SMALL: dict[str, Any] = {
     "blocks": {"rounds": 2, "seconds": 2, "settle": 0.5, "warmup": 2, "warmup_in_turns": 1},
     "fault": {"how": "pause", "target": "c1", "seconds": 3, "recover": 0.5},
     "oracle": True,
+    "control": False,
     "limits": {"send_lag_p99_ms": 60000, "cpu_busy": 1, "steal": 1},
 }
 # The last rate is beyond any capacity, by producers that wait for room in their buffer: no record is refused.
@@ -77,6 +78,7 @@ def test_a_small_run_ends_in_a_report_without_verdicts(
     run, counted = json.loads((tmp_path / "out/report.json").read_text())["runs"]
     page = (tmp_path / "out/report.html").read_text()
     assert run["seed"] == 3 and "rackspan acks=min.insync.replicas" in page and page.count("<svg") >= 2
+    assert "replica.early.removal.enable=false" in page and "<td>log.cleaner.threads</td>" in page
 
     bench = run["bench"]
     blocks = _complete(bench)
@@ -121,7 +123,9 @@ def test_a_background_producer_causes_swaps_that_are_counted_by_mode(home: Path,
     file = tmp_path / "swaps.yaml"
     part = {"workload": "electable-neighbour", "modes": ["own", "beside", "none"], "change": change}
     file.write_text(yaml.safe_dump({"name": "swaps", "parts": [part]}))
-    done = rackspan("bench", str(file), "--seed", "3", "--out", str(tmp_path / "out"), home=home, seconds=500)
+    done = rackspan(
+        "bench", str(file), "--seed", "3", "--no-control", "--out", str(tmp_path / "out"), home=home, seconds=500
+    )
     assert done.returncode == 0, done.stderr
     (run,) = json.loads((tmp_path / "out/report.json").read_text())["runs"]
     own, beside, without = (row["swaps"] for row in run["bench"]["swaps"])

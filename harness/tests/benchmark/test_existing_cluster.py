@@ -76,9 +76,14 @@ def test_two_producer_settings_are_compared_and_other_topics_are_untouched(
 
     (run,) = json.loads((tmp_path / "page" / "report.json").read_text())["runs"]
     producers = [event["data"] for event in read_events(runs_folder() / run["run_id"]) if event["name"] == "producer"]
-    assert {p["producer"]: p["linger_ms"] for p in producers} == {"batched": 20, "plain": 0}
+    assert {p["producer"]: p["linger_ms"] for p in producers} == {"batched": 20, "plain": 0, "again": 0}
     assert all(p["topic"].startswith(TOPIC_PREFIX) and p["partitions"] == 3 for p in producers)
-    assert {row["role"] for row in run["bench"]["outcomes"] if row["outcome"] == "OK"} == {"baseline", "candidate"}
+    assert {row["role"] for row in run["bench"]["outcomes"] if row["outcome"] == "OK"} == {
+        "baseline",
+        "candidate",
+        "control",
+    }
+    assert [row["factor"] < 1.3 for row in run["bench"]["compression"]] == [True] * 3
     assert [sorted(replicas) for replicas in run["spec"]["replicas"]] == [[1, 2, 3]] * 3
     assert "acks=all linger.ms=20 compression.type=lz4" in (tmp_path / "page" / "report.html").read_text()
 
@@ -132,7 +137,7 @@ class TestWithTlsAndSasl:
         """The workload, the command config and its trust store are all named by relative paths."""
         monkeypatch.chdir(tmp_path)
         monkeypatch.setenv("PYTHONPATH", str(project_root()))
-        write_documented_workload(tmp_path, "consume: true\n")
+        write_documented_workload(tmp_path, "consume: true\ncontrol: false\n")
         trust = security.trust_file(secured.folder)
         shutil.copy(trust, "trust.pem")
         text = security.client_file(secured.folder, "bench").read_text()

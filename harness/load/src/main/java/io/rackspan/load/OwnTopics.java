@@ -23,14 +23,14 @@ import java.util.function.Function;
 
 /**
  * The topics that this process has created; it deletes no others. The cluster places the first one. The others get
- * the same replicas and leaders, so that a comparison of two topics does not compare brokers.
+ * the same replicas and leaders if the cluster allows it, so that a comparison of topics does not compare brokers.
  */
 final class OwnTopics {
 
     private static final long VISIBLE_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long RETRY_MS = 100;
     private static final Set<String> ACKS_SETTINGS =
-        Set.of("min.insync.replicas", "min.insync.racks", "acks.all.scope");
+        Set.of("min.insync.replicas", "min.insync.racks", "acks.all.scope", "cleanup.policy");
 
     private final Admin admin;
     private final Set<String> names = new LinkedHashSet<>();
@@ -43,9 +43,43 @@ final class OwnTopics {
     /** Creates a topic; returns the replicas of its partitions and the settings that define an acknowledgement. */
     synchronized Map<String, Object> create(String name, int partitions, short replicas, Map<String, String> settings)
         throws ExecutionException, InterruptedException {
-        NewTopic topic = assignment.isEmpty()
-            ? new NewTopic(name, partitions, replicas) : new NewTopic(name, assignment);
-        CreateTopicsResult result = admin.createTopics(List.of(topic.configs(settings)));
+        CreateTopicsResult result = assignment.isEmpty() ? null : submitLikeFirst(name, settings);
+        if (result == null) {
+            result = submit(new NewTopic(name, partitions, replicas).configs(settings));
+        }
+        Map<Integer, List<Integer>> placed = new TreeMap<>();
+        for (TopicPartitionInfo partition : partitions(name)) {
+            placed.put(partition.partition(), partition.replicas().stream().map(Node::id).toList());
+        }
+        placed.forEach(assignment::putIfAbsent);
+        return Map.of("replicas", List.copyOf(placed.values()), "settings", acksSettings(result, name));
+    }
+
+    /** The leader of each partition by topic; -1 for a partition without one. */
+    synchronized Map<String, List<Integer>> leaders() throws ExecutionException, InterruptedException {
+        Map<String, List<Integer>> found = new TreeMap<>();
+        for (String name : names) {
+            found.put(name, partitions(name).stream().map(p -> p.leader() == null ? -1 : p.leader().id()).toList());
+        }
+        return found;
+    }
+
+    /** Returns null after a rejection. Managed services reject an explicit assignment with various errors. */
+    private CreateTopicsResult submitLikeFirst(String name, Map<String, String> settings)
+        throws ExecutionException, InterruptedException {
+        try {
+            return submit(new NewTopic(name, assignment).configs(settings));
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof RetriableException) {
+                throw e;
+            }
+            return null;
+        }
+    }
+
+    private CreateTopicsResult submit(NewTopic topic) throws ExecutionException, InterruptedException {
+        String name = topic.name();
+        CreateTopicsResult result = admin.createTopics(List.of(topic));
         try {
             result.all().get();
         } catch (ExecutionException e) {
@@ -56,10 +90,7 @@ final class OwnTopics {
             throw e;
         }
         names.add(name);
-        for (TopicPartitionInfo partition : partitions(name)) {
-            assignment.put(partition.partition(), partition.replicas().stream().map(Node::id).toList());
-        }
-        return Map.of("replicas", List.copyOf(assignment.values()), "settings", acksSettings(result, name));
+        return result;
     }
 
     /** Deletes the topics; returns those that may be left, each with the description of its error. */

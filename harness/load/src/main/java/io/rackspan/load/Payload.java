@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 
-/** The value of a record: magic, due time (epoch ns), sequence number, producer name, then fixed noise. */
+/** The value of a record: magic, due time (epoch ns), sequence number, producer name, then any bytes. */
 record Payload(long dueEpochNs, long seq, String producer) {
 
     private static final int MAGIC = 0x52534C31;
@@ -16,7 +16,7 @@ record Payload(long dueEpochNs, long seq, String producer) {
         return FIXED + producer.getBytes(StandardCharsets.UTF_8).length;
     }
 
-    /** A value with everything but due time and sequence filled in; the noise keeps compression from cheating. */
+    /** A value with everything but due time and sequence filled in. */
     static byte[] template(String producer, int size) {
         byte[] bytes = new byte[size];
         new Random(producer.hashCode()).nextBytes(bytes);
@@ -26,7 +26,11 @@ record Payload(long dueEpochNs, long seq, String producer) {
     }
 
     static byte[] fill(byte[] template, long dueEpochNs, long seq) {
-        byte[] value = template.clone();
+        return stamp(template.clone(), dueEpochNs, seq);
+    }
+
+    /** Writes due time and sequence into the value, and returns it. */
+    static byte[] stamp(byte[] value, long dueEpochNs, long seq) {
         ByteBuffer.wrap(value).putLong(Integer.BYTES, dueEpochNs).putLong(Integer.BYTES + Long.BYTES, seq);
         return value;
     }

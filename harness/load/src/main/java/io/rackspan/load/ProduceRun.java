@@ -11,7 +11,6 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.utils.AppInfoParser;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -51,7 +50,7 @@ final class ProduceRun {
         try (Recording log = recording();
              Producers producers = producers()) {
             if (settings.control() || caller.connected()) {
-                control.readLines(this::command);
+                control.readLines(line -> command(line, producers));
             }
             int partitions = awaitPartitions(producers);
             if (partitions == 0) {
@@ -129,7 +128,7 @@ final class ProduceRun {
     }
 
     /** Handles the lines that only a producing run knows. */
-    private boolean command(String line) {
+    private boolean command(String line, Producers producers) {
         try {
             if (line.matches("rate \\d+(\\.\\d+)?") && Double.parseDouble(line.substring(5)) > 0) {
                 rate = Double.parseDouble(line.substring(5));
@@ -142,6 +141,8 @@ final class ProduceRun {
                 mark("begun", Map.of());
             } else if (line.equals("end")) {
                 mark("ended", histograms == null ? counters.end() : histograms.end());
+            } else if (line.equals("compression")) {
+                mark("compression", Map.of("rate", producers.compressionRate()));
             } else if (line.equals("totals")) {
                 mark("totals", Map.of());
             } else {
@@ -215,7 +216,6 @@ final class ProduceRun {
 
     private long sendAll(Producers producers, Recording log, int partitions) {
         Schedule schedule = new Schedule(settings.rate(), settings.poisson(), settings.seed());
-        byte[] template = Payload.template(settings.producer(), settings.size());
         long seq = 0;
         boolean running = false;
         while (seq < log.capacity() && !control.stopped()) {
@@ -250,7 +250,7 @@ final class ProduceRun {
             if (producer == null) {
                 return seq;
             }
-            send(producer, log, seq, due, System.nanoTime(), partition(seq, partitions), template);
+            send(producer, log, seq, due, System.nanoTime(), partition(seq, partitions));
             producers.sent(seq);
             schedule.sent();
             seq++;
@@ -266,19 +266,14 @@ final class ProduceRun {
         };
     }
 
-    /** The record's number, from which others can compute its partition; null for records without a key. */
-    private byte[] key(long seq) {
-        return settings.spread().equals("keyed") ? ByteBuffer.allocate(Long.BYTES).putLong(seq).array() : null;
-    }
-
     private void send(KafkaProducer<byte[], byte[]> producer, Recording log, long seq, long due, long now,
-                      Integer partition, byte[] template) {
+                      Integer partition) {
         Recording.Answer answer = log.sent(seq, due, now);
         counters.sent(now - due);
-        byte[] value = Payload.fill(template, clock.epoch(due), seq);
+        byte[] value = settings.values().next(clock.epoch(due), seq);
         Callback callback = (metadata, error) -> answered(answer, due, partition, metadata, error);
         try {
-            producer.send(new ProducerRecord<>(settings.topic(), partition, key(seq), value), callback);
+            producer.send(new ProducerRecord<>(settings.topic(), partition, settings.keys().next(seq), value), callback);
         } catch (KafkaException | IllegalStateException e) {
             // Some failures are thrown and others go to the callback; each record is counted once.
             if (!answer.known()) {

@@ -15,7 +15,8 @@ import java.util.Properties;
 record ProduceSettings(String producer, String topic, Path out, Path stopFile, double rate, double duration,
                        boolean poisson, long seed, int size, int connections, boolean closedLoop, String spread, double readySeconds,
                        double closeSeconds, boolean control, boolean startPaused, boolean histogram, boolean consume,
-                       int transactionRecords, int abortEvery, Properties kafka, CommandConfig commandConfig) {
+                       int transactionRecords, int abortEvery, Properties kafka, CommandConfig commandConfig,
+                       Keys keys, Values values) {
 
     static final int MAX_PRODUCER_NAME = 31;
     private static final int MAX_CONNECTIONS = 100;
@@ -47,6 +48,8 @@ record ProduceSettings(String producer, String topic, Path out, Path stopFile, d
         parser.addArgument("--spread").setDefault("round-robin")
             .type(OptionTypes.matching("round-robin|sticky|keyed|\\d{1,9}", "round-robin, sticky, keyed or a partition's number"))
             .help("Choice of the partition: round-robin, sticky, keyed or a partition's number.");
+        Keys.addOptions(parser);
+        Values.addOptions(parser);
         addLoopOptions(parser);
         addTransactionOptions(parser);
         addControlOptions(parser);
@@ -104,7 +107,8 @@ record ProduceSettings(String producer, String topic, Path out, Path stopFile, d
             options.getString("spread"), options.getDouble("ready_seconds"), options.getDouble("close_seconds"),
             options.getString("control").equals("stdin"), options.getString("start").equals("paused"),
             options.getString("record").equals("histogram"), options.getString("consume").equals("yes"),
-            orZero(options.getInt("transaction_records")), orZero(options.getInt("abort_every")), kafka(options, file), file);
+            orZero(options.getInt("transaction_records")), orZero(options.getInt("abort_every")), kafka(options, file), file,
+            new Keys(options), new Values(options));
         int least = Payload.minimumSize(settings.producer);
         if (settings.size < least) {
             throw new ArgumentParserException("argument --size: observed " + settings.size + "; a record of producer "

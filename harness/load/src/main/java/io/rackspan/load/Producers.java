@@ -36,6 +36,14 @@ interface Producers extends AutoCloseable {
         close(Duration.ofMillis(Long.MAX_VALUE / 2_000_000));
     }
 
+    /** The mean of compressed size / uncompressed size of recent batches; 0 without any. */
+    default double compressionRate() {
+        return all().stream().flatMap(producer -> producer.metrics().values().stream())
+            .filter(metric -> metric.metricName().name().equals("compression-rate-avg"))
+            .mapToDouble(metric -> ((Number) metric.metricValue()).doubleValue())
+            .filter(Double::isFinite).average().orElse(0);
+    }
+
     /** The producers' counters, summed. */
     default Map<String, Object> metrics() {
         Map<String, Double> sums = new LinkedHashMap<>();

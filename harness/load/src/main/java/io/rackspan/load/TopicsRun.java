@@ -22,8 +22,8 @@ import java.util.concurrent.ExecutionException;
 
 /**
  * Describes a cluster, creates topics on request, and deletes them when it ends: on a stop line, on SIGTERM, and when
- * its caller has died. A request is a line {@code create ["NAME", "PARTITIONS", "REPLICAS", "KEY=VALUE", ...]}. A step
- * that fails has an {@code error} in its status line.
+ * its caller has died. A request is a line {@code create ["NAME", "PARTITIONS", "REPLICAS", "KEY=VALUE", ...]}, or
+ * {@code leaders}. A step that fails has an {@code error} in its status line.
  */
 final class TopicsRun {
 
@@ -103,6 +103,10 @@ final class TopicsRun {
     }
 
     private boolean command(String line) {
+        if (line.equals("leaders")) {
+            report("leaders", () -> Map.of("leaders", topics.leaders()));
+            return true;
+        }
         if (!line.startsWith(CREATE)) {
             return false;
         }
