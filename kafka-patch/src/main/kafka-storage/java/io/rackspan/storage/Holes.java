@@ -2,7 +2,6 @@
 package io.rackspan.storage;
 
 import org.apache.kafka.common.internals.Topic;
-import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.storage.internals.log.LogSegment;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
@@ -62,7 +61,7 @@ public final class Holes {
     }
 
     private static void setAside(UnifiedLog log, List<LogSegment> segments) throws IOException {
-        RecordBatch first = segments.get(0).log().batches().iterator().next();
+        var first = segments.get(0).log().batches().iterator().next();
         Path folder = log.dir().toPath().resolve(SET_ASIDE)
             .resolve(first.lastOffset() + "-" + first.partitionLeaderEpoch());
         Files.createDirectories(folder);

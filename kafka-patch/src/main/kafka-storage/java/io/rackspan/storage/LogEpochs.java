@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.storage;
 
-import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.server.storage.log.FetchIsolation;
 import org.apache.kafka.storage.internals.epoch.LeaderEpochFileCache;
+import org.apache.kafka.storage.internals.log.FetchDataInfo;
 import org.apache.kafka.storage.internals.log.LogSegment;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
@@ -12,9 +12,7 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 
 /** Checks a log's leader epoch cache against its batches. Log comparison relies on that cache. */
 public final class LogEpochs {
@@ -32,7 +30,8 @@ public final class LogEpochs {
             .filter(start -> start > log.logStartOffset() && start < log.logEndOffset())
             .sorted(Comparator.reverseOrder()).limit(entries).toList();
         for (long start : starts) {
-            if (batchFrom(log, start - 1).filter(batch -> batch.baseOffset() < start).isEmpty()) {
+            var batches = readBatch(log, start - 1).records.batches().iterator();
+            if (!batches.hasNext() || batches.next().baseOffset() >= start) {
                 return start;
             }
         }
@@ -47,13 +46,13 @@ public final class LogEpochs {
         long last = log.logEndOffset() - 1;
         long start = Math.max(log.logStartOffset(), log.localLogStartOffset());
         LeaderEpochFileCache cache = log.leaderEpochCache();
-        int epoch = last < start ? -1 : batchFrom(log, last).map(RecordBatch::partitionLeaderEpoch).orElse(-1);
+        int epoch = last < start ? -1 : epochAt(log, last);
         if (epoch < 0 || epoch == cache.epochForOffset(last).orElse(-1)) {
             return;
         }
         LOG.warn("The leader epoch checkpoint in {} does not match the log. It is rebuilt.", log.dir());
         for (LogSegment segment : log.logSegments(Math.min(last, log.recoveryPoint()), Long.MAX_VALUE)) {
-            for (RecordBatch batch : segment.log().batches()) {
+            for (var batch : segment.log().batches()) {
                 if (batch.partitionLeaderEpoch() >= 0 && batch.lastOffset() >= start) {
                     long offset = Math.max(start, batch.baseOffset());
                     dropLaterEpochs(cache, batch.partitionLeaderEpoch());
@@ -70,9 +69,13 @@ public final class LogEpochs {
         }
     }
 
-    private static Optional<RecordBatch> batchFrom(UnifiedLog log, long offset) throws IOException {
-        Iterator<? extends RecordBatch> batches =
-            log.read(offset, 1, FetchIsolation.LOG_END, true).records.batches().iterator();
-        return batches.hasNext() ? Optional.of(batches.next()) : Optional.empty();
+    private static int epochAt(UnifiedLog log, long offset) throws IOException {
+        var batches = readBatch(log, offset).records.batches().iterator();
+        return batches.hasNext() ? batches.next().partitionLeaderEpoch() : -1;
+    }
+
+    /** Does not return the batch itself, whose package differs between Kafka versions. */
+    private static FetchDataInfo readBatch(UnifiedLog log, long offset) throws IOException {
+        return log.read(offset, 1, FetchIsolation.LOG_END, true);
     }
 }
