@@ -40,3 +40,19 @@ class ReleaseUpgrade(RackTest):
             outages.wait_leaders(kafka)
             writers.wait_writable()
             writers.finish()
+
+    @needs_release(PREVIOUS)
+    def test_the_previous_release_starts_after_the_level_is_lowered(self) -> None:
+        """The previous release does not support level 3, so it must not have to replay that level."""
+        previous = str(release(PREVIOUS).home)
+        with self.racks(self.spec("a:1,b:1", settings=PATIENT), outages.ALLOWED, shared=False) as kafka:
+            writers = Writers(self, kafka)
+            writers.add("all", [[1, 2], [2, 1]], "all", **outages.TWO_SITES)
+            writers.wait_writable()
+            kafka.tool("kafka-features.sh", "downgrade", "--feature", "rackspan.version=2")
+            for name in ("a1", "ctrl-1"):
+                kafka.kafka.stop(name)
+                kafka.kafka.start(name, distribution=previous)
+                kafka.kafka.wait_in_sync()
+                writers.wait_writable()
+            writers.finish()

@@ -60,9 +60,10 @@ def _node_files(folder: Path, addresses: dict[str, str]) -> Iterator[Path]:
 @pytest.mark.timeout(600)
 def test_first_cluster_requires_two_racks(tmp_path: Path) -> None:
     home, addresses = find("rackspan").home, _free_addresses()
-    start, check = code_blocks(read(PAGE), "sh")
+    ids, start, check = code_blocks(read(PAGE), "sh")
     env = {**os.environ, **tool_environment("rackspan", str(tmp_path / "logs")), "KAFKA_HEAP_OPTS": "-Xmx256m"}
-    env["CLUSTER_ID"] = script("kafka-storage", "random-uuid").stdout.strip()
+    printing = ["bash", "-ec", _localize(ids, addresses) + '\necho "$CLUSTER_ID" "$VOTERS"']
+    env["CLUSTER_ID"], env["VOTERS"] = subprocess.check_output(printing, cwd=home, env=env, text=True).split()
     # In the foreground the shell becomes the JVM, so that the test can end it.
     foreground = start.replace("bin/kafka-server-start.sh -daemon", "exec bin/kafka-server-start.sh")
     with ExitStack() as nodes:

@@ -2,6 +2,7 @@
 package io.rackspan.failover;
 
 import io.rackspan.common.FailoverSettings;
+import io.rackspan.protocol.Electable;
 
 import org.junit.jupiter.api.Test;
 
@@ -36,6 +37,14 @@ final class HungDiskTest {
             assertEquals(List.of(1), fenced(cluster, 6000));
             assertEquals(List.of(1), cluster.fenced);
             assertEquals(List.of(), fenced(cluster));
+        }
+    }
+
+    @Test
+    void brokerThatHasAlreadyLeftTheIsrIsFencedToo() {
+        try (TimedCluster cluster = new TimedCluster("abc", List.of(List.of(2, 3, 1)))) {
+            cluster.alterIsr(0, List.of(2, 3), Electable.NONE);
+            assertEquals(List.of(1), fenced(cluster, 5000));
         }
     }
 

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.metadata;
 
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.AlterPartitionRequestData;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
@@ -14,6 +17,17 @@ import java.util.function.IntFunction;
 public final class OfflineJoiners {
 
     private OfflineJoiners() {
+    }
+
+    /** True if the replica's directory is offline. It cannot join, so the high watermark must not wait for it. */
+    public static boolean isOffline(MetadataImage image, TopicPartition name, int replica) {
+        TopicImage topic = image == null ? null : image.topics().getTopic(name.topic());
+        PartitionRegistration partition = topic == null ? null : topic.partitions().get(name.partition());
+        if (partition == null || !Replicas.contains(partition.replicas, replica)) {
+            return false;
+        }
+        BrokerRegistration broker = image.cluster().broker(replica);
+        return broker != null && !broker.hasOnlineDir(partition.directory(replica));
     }
 
     /** The ids of such replicas in a proposal; none at level 0. */

@@ -1,0 +1,119 @@
+"""Real file systems hang, fail and lose power under producers. These tests need root."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+from ducktape.mark import ignore
+
+from harness.cluster.cluster_view import view
+from harness.cluster.disk_image import DiskImage, FileSystem, obstacle
+from harness.common.wait import wait_for
+from harness.ducktape_support.kafka_service import KafkaRacks
+from harness.faults.file_system import disk_failed, disk_hung, mount_disks
+from harness.faults.power import power_cut
+from harness.recording.log_errors import Allowed
+from harness.recording.metrics import scrape
+from system_tests.lib import acks, outages
+from system_tests.lib.base import PATIENT, RackTest
+from system_tests.lib.kafka_racks import ask
+from system_tests.lib.networks import Test
+from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS
+from system_tests.lib.writers import Writers
+from system_tests.recovery.log_directories_test import set_log_dirs
+
+_ERRORS = "kafka_network_RequestMetrics_Errors_total"
+_ALLOWED = (
+    *outages.ALLOWED,
+    Allowed(
+        r"Input/output error|Read-only file system|KafkaStorageException|KAFKA_STORAGE_ERROR|offline log dir|/second",
+        "the disk has failed",
+    ),
+    Allowed("Could not find offset index file", "a power cut loses files that were never flushed"),
+)
+
+
+def needs_disks(file_system: FileSystem) -> Callable[[Test], Test]:
+    """Skips a test where images of this file system cannot be mounted."""
+    return lambda test: ignore(test) if obstacle(file_system) else test
+
+
+class BadDisk(RackTest):
+    """Three racks with a broker each. Producers use acks=all and acks=min.insync.replicas."""
+
+    @needs_disks("ext4")
+    def test_writes_continue_and_nothing_is_lost(self) -> None:
+        """A second disk hangs, fails and is replaced. Then another broker's only disk hangs and loses power."""
+        with self.racks(self.spec("a:1,b:1,c:1", settings=PATIENT), _ALLOWED, shared=False) as kafka:
+            node = kafka.node("c1")
+            image = DiskImage(Path(node.host.root, "second"))
+
+            def add_disk() -> None:
+                kafka.kafka.stop("c1")
+                image.unmount()
+                image.directory.mkdir(exist_ok=True)
+                image.create("ext4")
+                set_log_dirs(node, node.data_dir, str(image.directory))
+                options = ("--cluster-id", kafka.kafka.state.cluster_id, "--config", node.properties_file)
+                done = node.tool(
+                    "kafka-storage.sh", "format", *options, "--no-initial-controllers", "--ignore-formatted"
+                )
+                assert done.code == 0, done
+                kafka.kafka.start("c1")
+
+            add_disk()
+            writers = self._writers(kafka)
+            with disk_hung(kafka.kafka, "c1", events=self.run):
+                self._wait_writable(writers, "hung")
+                wait_fenced(kafka, "c1")
+                expect_named(kafka, image.directory, "hung-directory", "LogDirectoryHung")
+            kafka.kafka.wait_in_sync()
+            kafka.try_tool("kafka-leader-election.sh", "--election-type", "preferred", "--all-topic-partitions")
+            writers.wait_writable()
+            timeouts = kafka.metric(_ERRORS, request="Produce", error="REQUEST_TIMED_OUT")
+            with disk_failed(kafka.kafka, "c1", events=self.run):
+                self._wait_writable(writers, "failed")
+                assert kafka.metric(_ERRORS, request="Produce", error="REQUEST_TIMED_OUT") == timeouts
+                expect_named(kafka, image.directory, "failed-directory", "LogDirectoryOffline")
+                add_disk()
+            kafka.kafka.wait_in_sync()
+
+            mount_disks(kafka.kafka, "b1", "xfs" if not obstacle("xfs") else "ext4")
+            kafka.kafka.wait_in_sync()
+            with disk_hung(kafka.kafka, "b1", events=self.run):  # This disk holds the metadata log too.
+                wait_fenced(kafka, "b1")
+            with power_cut(kafka.kafka, "b1", events=self.run):
+                writers.wait_writable()
+            kafka.kafka.wait_in_sync()
+            writers.finish()
+
+    def _writers(self, kafka: KafkaRacks) -> Writers:
+        writers = Writers(self, kafka)
+        writers.add("all", EVERY_ORDER, "all", **TWO_RACKS)
+        writers.add("quorum", EVERY_ORDER, acks.QUORUM, **TWO_RACKS)
+        writers.wait_writable()
+        return writers
+
+    def _wait_writable(self, writers: Writers, fault: str) -> None:
+        began = time.monotonic()
+        writers.wait_writable()
+        self.logger.info(f"{fault} disk: all partitions accepted writes after {time.monotonic() - began:.1f} s")
+
+
+def wait_fenced(kafka: KafkaRacks, name: str) -> None:
+    """Asks a1, because a broker with a hung disk does not respond."""
+    broker, asked = kafka.node(name).node.id, [kafka.node("a1").node.endpoint]
+    wait_for(f"{name} to be fenced", lambda: broker not in view(asked).racks, 40, every=0.5)
+
+
+def expect_named(kafka: KafkaRacks, directory: Path, kind: str, gauge: str) -> None:
+    """Waits until `status` names the directory of c1, and checks that the gauge of the alert does."""
+
+    def warnings() -> list[tuple[str, bool]]:
+        return [(each["kind"], str(directory) in each["text"]) for each in ask(kafka, "status")[1]["warnings"]]
+
+    wait_for(f"status to report a {kind}", lambda: warnings() == [(kind, True)], outages.SECONDS)
+    samples = [s for s in scrape(kafka.node("c1").node) if s.name == f"kafka_log_LogManager_{gauge}"]
+    assert [s.labels["directory"] for s in samples if s.value] == [str(directory)], samples
