@@ -157,6 +157,7 @@ def _begin(members: Members, seconds: float) -> None:
         storage.format_cluster(nodes, members.state.cluster_id, members.state.spec.features)
     members.want(nodes, "running")
     try:
+        node_operations.form_quorum(members, seconds)
         node_operations.start(members, nodes, seconds)
         _set_defaults(members)
     except RackspanError:

@@ -9,7 +9,7 @@ from harness.backends.base import Backend
 from harness.cluster.disk_image import DiskImage, images
 from harness.cluster.members import Members
 from harness.cluster.node import KafkaNode, count_of, names_of, wait_gone
-from harness.cluster.waits import wait_ready
+from harness.cluster.waits import wait_first_commit, wait_ready
 from harness.common.errors import usage_error
 from harness.distribution.locate import anchored, find
 from harness.hosts.host import Capability, ProcessState
@@ -29,6 +29,18 @@ def start(members: Members, chosen: Sequence[KafkaNode], seconds: float) -> None
     with members.progress.step(f"{count_of(chosen)} started"):
         members.each(chosen, KafkaNode.start)
     wait_ready(members, [n.name for n in chosen], seconds)
+
+
+def form_quorum(members: Members, seconds: float) -> None:
+    """Starts the controllers of a new dynamic quorum before the brokers. Raises RackspanError.
+
+    A broker that truncates the uncommitted records of a first leader never learns the voters from the next one. That
+    defect of Kafka's Raft client keeps it from registering.
+    """
+    controllers = [node for node in members.all() if node.node.role == "controller"]
+    if len(controllers) > 1 and not members.state.spec.has_static_quorum:
+        members.each(controllers, KafkaNode.start)
+        wait_first_commit(members, controllers, seconds)
 
 
 def stop(members: Members, chosen: Sequence[KafkaNode], seconds: float) -> None:

@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from contextlib import suppress
+
 from harness.cluster.members import Members, Targets
-from harness.cluster.node import count_of, names_of
+from harness.cluster.node import KafkaNode, count_of, names_of
 from harness.cluster.readiness import NodeFailed, ready
 from harness.common.errors import RackspanError
-from harness.common.wait import Pending, wait_for
+from harness.common.wait import Pending, WaitTimeout, wait_for
+from harness.hosts.host import ProcessState
 
 READY_SECONDS = 300.0
+_FIRST_COMMIT_SECONDS = 60.0
+_COMMITTED = "finished catching up to the current high water mark"
 _EVERY = 0.3  # seconds: each look makes new connections, which costs nodes and harness processor time
 
 
@@ -29,6 +35,18 @@ def wait_ready(members: Members, targets: Targets, seconds: float) -> None:
         except RackspanError:
             members.note_errors(chosen)
             raise
+
+
+def wait_first_commit(members: Members, controllers: Sequence[KafkaNode], seconds: float) -> None:
+    """Waits until a controller logs that it has committed metadata, or exits. `wait_ready` reports failures."""
+
+    def decided(node: KafkaNode) -> bool:
+        return node.look()[1] is ProcessState.GONE or _COMMITTED in node.host.read(f"{node.logs_dir}/server.log")
+
+    # A user's distribution may not log that line.
+    with members.progress.step("first controller election"), suppress(WaitTimeout):
+        limit = min(seconds, _FIRST_COMMIT_SECONDS)
+        wait_for("the first commit", lambda: any(map(decided, controllers)), limit, every=_EVERY)
 
 
 def wait_in_sync(members: Members, seconds: float) -> None:
