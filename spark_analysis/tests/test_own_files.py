@@ -47,7 +47,7 @@ def test_a_report_keeps_the_files_of_the_user(
 ) -> None:
     if in_a_report:
         shutil.copytree(report, tmp_path, dirs_exist_ok=True)
-    for arguments in ([*RECOMPUTE, "--out"], ["report", str(DATA), "--out"], ["writable", "report"]):
+    for arguments in ([*RECOMPUTE, "--out"], ["report", str(DATA / "soak-cycle"), "--out"], ["writable", "report"]):
         assert_refused(arguments, tmp_path, name)
         assert str(tmp_path / name) in capsys.readouterr().err
 
@@ -80,3 +80,12 @@ def test_a_cache_beside_the_run_folders_does_not_replace_them(tmp_path: Path) ->
     with pytest.raises(AnalysisError, match="--cache"):
         Cache(tmp_path, print).keep(read_folder(run), {}, {"numbers": pa.table({"n": [1]})}, RunCounts({}, {}))
     assert contents(tmp_path) == before
+
+
+def test_a_report_of_summaries_leaves_tables_and_counts_of_the_user_alone(tmp_path: Path) -> None:
+    for name in ("tables/costs.parquet", "counts/counts.json"):
+        (tmp_path / name).parent.mkdir()
+        (tmp_path / name).write_text("the only copy\n")
+    before = contents(tmp_path)
+    assert cli.main([*SUMMARIES, "--out", str(tmp_path)]) == 0
+    assert before.items() <= contents(tmp_path).items()
