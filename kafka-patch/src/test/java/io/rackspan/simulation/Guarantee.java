@@ -90,6 +90,20 @@ final class Guarantee {
         }
     }
 
+    /** A follower cannot fetch a committed record that was deleted on purpose. It counts once its log has passed it. */
+    private void countReplicasPastDeleted(Writes.Waiting request) {
+        if (!set.promises.isDeleted(request.record())) {
+            return;
+        }
+        for (HostedReplica replica : set.hosted) {
+            List<Disk.Entry> entries = replica.disk.entries;
+            if (request.offset() < entries.size() && !entries.get((int) request.offset()).exists()) {
+                holders.get(request.record()).set(replica.id);
+                storedIn.get(request.record()).add(label(replica.broker));
+            }
+        }
+    }
+
     private static String label(Broker broker) {
         return broker.rack == null ? BrokerRacks.UNNAMED : broker.rack;
     }
@@ -148,6 +162,7 @@ final class Guarantee {
     void acknowledged(HostedReplica leader, Writes.Waiting request) {
         Settings settings = leader.broker.settings();
         Collection<Integer> isr = leader.partition().partitionState().isr();
+        countReplicasPastDeleted(request);
         List<Integer> held = holders.get(request.record()).stream().boxed().toList();
         Collection<Integer> counted = request.acks() == Writes.QUORUM ? isr : leader.partition().partitionState().maximalIsr();
         if (counted.size() < required(leader) || span(leader, isr) < racks(leader))
