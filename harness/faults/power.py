@@ -88,6 +88,7 @@ def lose_unflushed(node: KafkaNode, tail: Tail = "none") -> Loss:
         image.unmount()
         image.mount()
     node.host.run(["rm", "-f", "--", f"{node.data_dir}/{DISK_STATE}"])
+    _forget_quorum_leader(node)
     if image.file.exists() or node.host.shell(f"test -e {data}/{CLEAN}").code == 0:
         return Loss((), (), (), ())
     listed = node.host.shell(f"cd {data} && find . -mindepth 2 -maxdepth 2 -type f -printf '%P\\t%s\\n'").out
@@ -109,6 +110,16 @@ def lose_unflushed(node: KafkaNode, tail: Tail = "none") -> Loss:
             do="check the ownership of its files",
         )
     return lost
+
+
+def _forget_quorum_leader(node: KafkaNode) -> None:
+    """Does what an operator must do for a stock broker that has lost the voters of a dynamic quorum from its log.
+
+    Such a broker exits at every start while `quorum-state` names a leader. A patched broker gets no help.
+    """
+    repairs_itself = "damaged-logs.patch" in node.distribution.patches
+    if node.node.role == "broker" and not repairs_itself and not node.plan.spec.has_static_quorum:
+        node.host.run(["rm", "-f", "--", f"{node.data_dir}/__cluster_metadata-0/quorum-state"])
 
 
 def _script(data_dir: str, lost: Loss) -> str:
