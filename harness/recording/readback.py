@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import random
 import time
 from typing import Any
 
@@ -67,6 +68,7 @@ def visible(bootstrap: str, topic: str, partition: int = 0, seconds: float = 60.
     source = TopicPartition(topic, partition)
     consumer = KafkaConsumer(bootstrap_servers=bootstrap.split(","), group_id=None, enable_auto_commit=False)
     try:
+        _prefer_bootstrap_servers(consumer, bootstrap.split(","))
         consumer.assign([source])
         consumer.seek_to_beginning(source)
         rows: list[Row] = []
@@ -82,6 +84,18 @@ def visible(bootstrap: str, topic: str, partition: int = 0, seconds: float = 60.
     finally:
         consumer.close(autocommit=False)
     return rows
+
+
+def _prefer_bootstrap_servers(consumer: KafkaConsumer, servers: list[str]) -> None:
+    """The client would ask a random broker for metadata, and wait 30 s each time that it picks a paused one."""
+    manager = consumer._manager
+    any_broker = manager.least_loaded_node
+
+    def choose() -> Any:
+        named = [broker.node_id for broker in manager.cluster.brokers() if f"{broker.host}:{broker.port}" in servers]
+        return random.choice(named) if named else any_broker()
+
+    manager.least_loaded_node = choose
 
 
 def _row(message: Any) -> Row:
