@@ -32,7 +32,7 @@ from harness.distribution.locate import anchored
 from harness.ducktape_support.session_load_client import session_load_client
 from harness.ducktape_support.shared_clusters import SharedCluster, session_clusters
 from harness.ducktape_support.stale_clusters import remove_abandoned
-from harness.ducktape_support.suites import chosen_tests, ducktape_symbols, files_with_tests
+from harness.ducktape_support.suites import chosen_tests, files_with_tests, path_in_project
 from harness.hosts.host import Capability
 from harness.network import namespaces
 from harness.network.netns_support import attempt
@@ -106,7 +106,7 @@ def run_suite(
     Raises RackspanError (exit code 2) if there is nothing to run, or a test cannot be loaded.
     """
     progress = progress or Progress()
-    symbols = [symbol for path in paths for symbol in ducktape_symbols(path)]
+    symbols = [path_in_project(path) for path in paths]
     for name in remove_abandoned():
         progress.note(f"cluster {name} of an interrupted session removed")
     folder = results.resolve() / f"{datetime.now(UTC):%Y%m%dT%H%M%S.%fZ}"

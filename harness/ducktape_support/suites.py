@@ -46,8 +46,10 @@ def path_in_project(path: str | Path) -> str:
 
 
 def ducktape_symbols(path: str | Path) -> list[str]:
-    """What to pass to ducktape for a path."""
-    return [path_in_project(path)]
+    """What to pass to plain ducktape for a path. It skips folders without __init__.py, so their files are listed."""
+    symbol = path_in_project(path)
+    is_own_folder = Path(symbol).is_absolute() and Path(symbol).is_dir()
+    return [str(file) for file in files_with_tests(Path(symbol))] if is_own_folder else [symbol]
 
 
 def files_with_tests(path: Path) -> list[Path]:
