@@ -51,6 +51,8 @@ abstract class LogOnDisk {
     int racks = 2;
     List<Integer> replicas = List.of(1, 2, 3);
     long recoveryPoint = 0;
+    long flushMessages = Long.MAX_VALUE;
+    String dynamicFlushMessages;
     UnifiedLog log;
     LocalLogs logs;
 
@@ -78,7 +80,8 @@ abstract class LogOnDisk {
     }
 
     UnifiedLog load(boolean clean) throws IOException {
-        LogConfig config = new LogConfig(Map.of("cleanup.policy", policy, "segment.index.bytes", 1200));
+        LogConfig config = new LogConfig(
+            Map.of("cleanup.policy", policy, "segment.index.bytes", 1200, "flush.messages", flushMessages));
         return UnifiedLog.create(directory.resolve(name).toFile(), config, 0, recoveryPoint, time.scheduler,
             new BrokerTopicStats(), time, 60_000, new ProducerStateManagerConfig(600_000, false), 600_000,
             new LogDirFailureChannel(1), clean, Optional.of(TOPIC_ID));
@@ -91,6 +94,8 @@ abstract class LogOnDisk {
         delta.replay(new PartitionRecord().setTopicId(TOPIC_ID).setPartitionId(0).setReplicas(replicas));
         delta.replay(new ConfigRecord().setResourceType(ConfigResource.Type.TOPIC.id()).setResourceName("orders")
             .setName("min.insync.racks").setValue("" + racks));
+        delta.replay(new ConfigRecord().setResourceType(ConfigResource.Type.BROKER.id()).setResourceName("")
+            .setName("log.flush.interval.messages").setValue(dynamicFlushMessages));
         return delta.apply(MetadataProvenance.EMPTY);
     }
 

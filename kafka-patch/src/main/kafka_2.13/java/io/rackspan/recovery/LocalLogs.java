@@ -113,6 +113,7 @@ public final class LocalLogs {
             } catch (CorruptRecordException e) {
                 LOG.warn("Cannot check the leader epochs in {}: {}", log.dir(), e.toString());
             }
+            DueFlush.complete(log, image);
         }
     }
 
