@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated
+from typing import TYPE_CHECKING, Annotated, get_args
 
 import typer
 
@@ -13,10 +13,12 @@ from harness.cli import report
 from harness.cli.network_rights import acquire_network_rights
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import JAVA, NETWORKS, install
+from harness.cluster.disk_image import FileSystem
 from harness.common.errors import Exit, usage_error
 from harness.common.own_files import require_own
 from harness.common.paths import output_root
 from harness.spec.cluster_spec import parse
+from harness.spec.links import bits
 from harness.spec.rackspan_level import at_level
 
 if TYPE_CHECKING:
@@ -106,13 +108,35 @@ def soak(
             metavar="SHARE", help="Packets lost between racks, such as 0.5%. Needs netns.", show_default="no loss"
         ),
     ] = None,
+    disks: Annotated[
+        str,
+        typer.Option(
+            metavar="ext4,xfs",
+            help="Give the nodes real file systems of these types in turn, for disk faults. Needs root.",
+            show_default="plain folders",
+        ),
+    ] = "",
+    saturate: Annotated[
+        float,
+        typer.Option(min=0, max=1, metavar="SHARE", help="Share of cycles with bulk load, retention and compaction."),
+    ] = 0.5,
+    bandwidth: Annotated[
+        str,
+        typer.Option(
+            metavar="BITS",
+            help="Bandwidth of each broker in saturated cycles, such as 50mbit. Needs netns.",
+            show_default="unlimited",
+        ),
+    ] = "",
 ) -> None:
     """Run cycles of load and faults, read every replica after each cycle, and check for lost acknowledged records."""
     from harness.soak.checker_process import LOG_SIGNATURE
+    from harness.soak.disks import abilities
     from harness.soak.parts import joined, keep  # here: every command would wait for these imports
     from harness.soak.results import SIGNATURES
     from harness.soak.run import run_soak
-    from harness.soak.schedule import kinds_of
+    from harness.soak.saturation import Saturation
+    from harness.soak.schedule import kinds_of, left_out
 
     place = to or output_root() / "build" / "soak"
     if join:
@@ -129,7 +153,10 @@ def soak(
     link = {key: value for key, value in (("rtt", rtt), ("loss", loss)) if value is not None}
     data |= {"links": {"default": link}} if link else {}
     spec = parse({**data, "backend": backend, "heap": HEAP, "metrics": False})
-    kinds = kinds_of(faults, BACKENDS[spec.backend].capabilities)
+    _check_bandwidth(saturate, bandwidth, spec.backend)
+    file_systems = _file_systems(disks, spec.backend)
+    can = {*BACKENDS[spec.backend].capabilities, *abilities(spec, file_systems)}
+    kinds = kinds_of(faults, can)
     require_own(place, SIGNATURES | LOG_SIGNATURE)
     report.check_folder(place, "check")
     progress = ConsoleProgress()
@@ -137,6 +164,8 @@ def soak(
     if backend == "netns":
         acquire_network_rights()
     err.print(f"seed {seed}", markup=False)
+    for line in () if faults else left_out(can):
+        err.print(line, markup=False)
     done = run_soak(
         report.runs_folder(),
         place,
@@ -149,8 +178,39 @@ def soak(
         kinds=kinds,
         faults_per_cycle=faults_per_cycle,
         progress=progress,
+        file_systems=file_systems,
+        saturation=Saturation(saturate, bandwidth),
     )
     _conclude(done, str(place / "check.html"))
+
+
+def _file_systems(text: str, backend: str) -> list[FileSystem]:
+    """The types that --disks names. Raises RackspanError if one is unknown or cannot be mounted."""
+    from harness.faults.file_system import require_mountable
+
+    known: dict[str, FileSystem] = {name: name for name in get_args(FileSystem)}
+    names = [name.strip().lower() for name in text.split(",")] if text else []
+    if not known.keys() >= set(names):
+        raise usage_error("unknown file system", observed=f"--disks {text}", do="choose ext4, xfs or ext4,xfs")
+    for name in names:
+        require_mountable(f"cannot run the soak with --disks {name}", backend, known[name])
+    return [known[name] for name in names]
+
+
+def _check_bandwidth(share: float, bandwidth: str, backend: str) -> None:
+    """Raises RackspanError (exit code 2) for a value that is invalid or would have no effect."""
+    if not bandwidth:
+        return
+    try:
+        bits(bandwidth)
+    except ValueError as e:
+        raise usage_error("invalid --bandwidth", observed=str(e), do="use a bandwidth such as 50mbit") from e
+    if backend != "netns" or not share:
+        raise usage_error(
+            "--bandwidth would have no effect",
+            observed=f"--backend {backend} --saturate {share:g}",
+            do="use --backend netns, and --saturate above 0",
+        )
 
 
 def _refuse_options_of_cycles(context: typer.Context) -> None:

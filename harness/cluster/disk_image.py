@@ -17,7 +17,8 @@ from harness.common.errors import RackspanError, environment_error
 FileSystem = Literal["ext4", "xfs"]
 
 _SUFFIX = ".disk-image"
-_BYTES = 8 * 1024**3  # of a sparse file
+BYTES = 8 * 1024**3  # of a sparse file
+_BALLAST = "rackspan-ballast"
 _FREEZE, _THAW, _SHUTDOWN = 0xC0045877, 0xC0045878, 0x8004587D  # ext4 and XFS share these ioctls
 _WITHOUT_FLUSH = 2
 _SYS_ADMIN = 1 << 21
@@ -51,13 +52,13 @@ class DiskImage:
     def _note(self) -> Path:
         return self.file.with_suffix(".disk-fault")
 
-    def create(self, file_system: FileSystem) -> None:
+    def create(self, file_system: FileSystem, size: int = BYTES) -> None:
         """Moves the directory's contents to a new file system. The node must be stopped."""
         new, filling = self.file.with_suffix(".disk-new"), self.file.with_suffix(".disk-filling")
         filling.mkdir(exist_ok=True)
         try:
             with new.open("wb") as image:
-                image.truncate(_BYTES)
+                image.truncate(size)
             _run(f"mkfs.{file_system}", "-q", new)
             _run("mount", "-o", "loop", new, filling)
             try:
@@ -104,6 +105,26 @@ class DiskImage:
         if not self.fault:
             self._control(_SHUTDOWN, _WITHOUT_FLUSH)
             self._note.write_text("failed")
+
+    def fill(self) -> None:
+        """Allocates all free blocks, so that writes fail with "No space left on device" until `make_room`."""
+        if not self._device():  # It would fill a file system of the machine.
+            raise RackspanError(f"cannot fill {self.directory}", observed="it is not mounted", do="start its node")
+        with (self.directory / _BALLAST).open("ab") as ballast:
+            size = self.file.stat().st_size
+            while size >= 1024:
+                try:
+                    os.posix_fallocate(ballast.fileno(), os.fstat(ballast.fileno()).st_size, size)
+                except OSError as e:
+                    if e.errno != errno.ENOSPC:
+                        raise
+                    size //= 2
+
+    def make_room(self) -> None:
+        """Frees the blocks that `fill` has taken, so that a power cut does not bring them back."""
+        if (self.directory / _BALLAST).exists():
+            (self.directory / _BALLAST).unlink()
+            _run("sync", self.directory)
 
     def _device(self) -> str:
         """The MAJOR:MINOR of the loop device with which this image is mounted, or ""."""

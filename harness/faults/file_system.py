@@ -1,4 +1,4 @@
-"""Faults of real file systems: a hung disk and I/O errors. They need root, the local backend and `mount_disks`."""
+"""Faults of real file systems: a hung disk, I/O errors and a full disk. They need root and `mount_disks`."""
 
 from __future__ import annotations
 
@@ -6,30 +6,36 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
-from harness.cluster.disk_image import DiskImage, FileSystem, images, obstacle
+from harness.cluster.disk_image import BYTES, DiskImage, FileSystem, images, obstacle
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.members import Targets
 from harness.cluster.node import names_of
 from harness.common.errors import environment_error, usage_error
+from harness.common.wait import Pending, wait_for
 from harness.faults.base import Events, fault
 from harness.faults.process import heal, reported
 from harness.hosts.host import ProcessState
 
 
-def mount_disks(cluster: KafkaCluster, targets: Targets, file_system: FileSystem = "ext4") -> None:
+def require_mountable(what: str, backend: str, file_system: FileSystem) -> None:
+    """Raises RackspanError (exit code 4), which starts with `what`, unless nodes can get such a file system."""
+    if reason := obstacle(file_system) if backend in ("local", "netns") else f"the backend is {backend}":
+        do = "use the local or netns backend as root, with e2fsprogs or xfsprogs installed"
+        raise environment_error(what, observed=reason, do=do)
+
+
+def mount_disks(cluster: KafkaCluster, targets: Targets, file_system: FileSystem = "ext4", size: int = BYTES) -> None:
     """Moves the data of nodes to file systems of their own, and restarts those that ran. Raises RackspanError."""
     chosen, backend = cluster.select(targets), cluster.state.spec.backend
     what = f"cannot mount a disk for {names_of(chosen)}"
-    if reason := obstacle(file_system) if backend == "local" else f"the backend is {backend}":
-        do = "use the local backend as root, with e2fsprogs or xfsprogs installed"
-        raise environment_error(what, observed=reason, do=do)
+    require_mountable(what, backend, file_system)
     if mounted := [n for n in chosen if DiskImage(Path(n.data_dir)).file.exists()]:
         raise usage_error(what, observed=f"already mounted: {names_of(mounted)}", do="name only the other nodes")
     running = [n.name for n in chosen if n.look()[1] is not ProcessState.GONE]
     cluster.stop(running)
     try:
         for node in chosen:
-            DiskImage(Path(node.data_dir)).create(file_system)
+            DiskImage(Path(node.data_dir)).create(file_system, size)
     finally:
         heal(cluster, running)
 
@@ -60,13 +66,32 @@ def disk_failed(
     return _held(cluster, targets, DiskImage.fail, events, name)
 
 
+@contextmanager
+def disk_filled(
+    cluster: KafkaCluster, targets: Targets, *, events: Events | None = None, name: str = "disk_filled"
+) -> Iterator[list[str]]:
+    """Fills the mounted disks of nodes under load until the nodes exit. Healed: they restart with free space."""
+    with _held(cluster, targets, DiskImage.fill, events, name) as names:
+
+        def ended() -> bool | Pending:
+            running = [n.name for n in cluster.select(names) if n.look()[1] is not ProcessState.GONE]
+            for disk in disks_of(cluster, running):
+                disk.fill()  # retention frees blocks
+            return not running or Pending(f"{', '.join(running)} still running")
+
+        wait_for("the nodes to exit on a full disk", ended, 60)
+        yield names
+
+
 def repair_disks(cluster: KafkaCluster, targets: Targets) -> None:
-    """Thaws hung disks, and kills the nodes with failed ones, which their next start mounts again."""
+    """Thaws hung disks, frees full ones, and kills the nodes with failed ones, which their next start mounts again."""
     for node in cluster.select(targets):
         for image in images(cluster.folder, node.name):
             image.thaw()
             if image.fault:
                 cluster.kill(node.name)
+            else:
+                image.make_room()
 
 
 @contextmanager

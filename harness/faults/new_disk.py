@@ -97,9 +97,24 @@ def replace_disk(node: KafkaNode) -> str:
     emptied = node.host.shell(f"find {shlex.quote(node.data_dir)}/ -mindepth 1 -delete")
     if emptied.code != 0:
         raise RackspanError(what, observed=emptied.err.strip()[-300:], do=f"check the permissions of {node.data_dir}")
+    if image.file.exists():
+        return _format(node, old["cluster.id"])
     directory = random_id()
     node.host.write(meta, meta_properties(old["cluster.id"], node.node.id, directory))
     return directory
+
+
+def _format(node: KafkaNode, cluster_id: str) -> str:
+    """Formats an emptied file system as docs/operations/replace.md says, and returns its directory id."""
+    quorum = () if node.plan.spec.has_static_quorum else ("--no-initial-controllers",)
+    done = node.tool(
+        "kafka-storage.sh", "format", f"--cluster-id={cluster_id}", "--config", node.properties_file, *quorum
+    )
+    if done.code != 0:
+        observed = (done.err or done.out).strip()[-300:]
+        raise RackspanError(f"cannot format {node.name}", observed=observed, do=f"check {node.properties_file}")
+    node.host.run(["sync", "--file-system", node.data_dir])  # the tool does not flush bootstrap.checkpoint
+    return node.host.read(f"{node.data_dir}/meta.properties").partition("directory.id=")[2].split()[0]
 
 
 def wait_voters_missed(cluster: KafkaCluster, killed: list[KafkaNode]) -> None:

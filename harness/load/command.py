@@ -56,7 +56,7 @@ class Produce:
     `abort_every`: every so many of them are aborted. `command_config`: a file of client properties, which may be
     secret; the other values take precedence over it.
     With `compressibility`, values are random except for that share; with `payload_file` they hold its lines. The
-    checker can verify values only without both. `keys` is uniform or skewed, over `key_count` keys.
+    checker can verify values only without both. `keys` is uniform or skewed, over `key_count` keys, or constant.
     """
 
     producer: str

@@ -16,7 +16,7 @@ from harness.common.errors import RackspanError
 from harness.common.wait import Pending, wait_for
 from harness.recording.log_files import batches
 from harness.recording.payload import content
-from harness.recording.segment_files import segments
+from harness.recording.segment_files import segments, settled_segments
 from harness.run_folder.run_folder import RunFolder, arrow_schema
 
 Row = dict[str, Any]
@@ -45,7 +45,7 @@ def read_replicas(
         parsed = cache(_records)  # replicas mostly have the same bytes
         for broker in brokers:
             node = _broker(cluster, broker)
-            read = segments(node, f"{topic}-{partition}")
+            read = settled_segments(node, f"{topic}-{partition}")
             records = parsed(tuple(read))
             place = {"topic": topic, "partition": partition, "node": node.name, "broker": broker}
             if len(records):

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.node import KafkaNode
+from harness.common.wait import Pending, wait_for
 from harness.recording.log_files import METADATA
 
 
@@ -25,6 +26,19 @@ def segments(node: KafkaNode, log: str) -> list[bytes]:
             node.host.fetch(f"{node.data_dir}/{log}/{name}", f"{local}/{name}")
             found.append(Path(local, name).read_bytes())
     return found
+
+
+def settled_segments(node: KafkaNode, log: str) -> list[bytes]:
+    """The segments of a log, read while neither retention nor compaction replaces any. Raises WaitTimeout."""
+
+    def listing() -> str:
+        return node.host.shell(f"ls -i {shlex.quote(f'{node.data_dir}/{log}')} | grep -E '[.]log([.]swap)?$'").out
+
+    def read() -> tuple[list[bytes]] | Pending:
+        before, found = listing(), segments(node, log)
+        return (found,) if before == listing() and ".swap" not in before else Pending("its segments change")
+
+    return wait_for(f"the cleanup of {log} on {node.name}", read, 60)[0]
 
 
 def longest_metadata_log(cluster: KafkaCluster) -> KafkaNode:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -22,6 +23,7 @@ from harness.recording.replica_logs import read_replicas
 from harness.run_folder.run_folder import RunFolder
 from harness.soak.inject import FaultPlace
 from harness.soak.leaders import NeedsOperator
+from harness.soak.saturation import ROLLING, Saturation, cleaned_topics, create_cleaned, saturated
 
 
 def run_cycle(
@@ -38,6 +40,7 @@ def run_cycle(
     rate: float = 100,
     reported: dict[str, Any] | None = None,
     progress: Progress | None = None,
+    saturation: Saturation | None = None,
 ) -> Path:
     """Writes to a new topic while `story` plays, heals, reads all, and returns the run folder.
 
@@ -46,38 +49,54 @@ def run_cycle(
     needs no number of racks, and could lose what both of them had acknowledged. Where the distribution has
     acks=min.insync.replicas, another one with these repeats, and at level 2 of rackspan.version the transactions have
     them too: below it, they may lose records.
+    With `saturation`, segments roll, and two more topics get the load of `harness.soak.saturation`.
     `min_racks` 0: the topic gets no such setting, as the stock distribution has none. Raises RackspanError.
     """
     progress = progress or Progress()
     settings = {MIN_REPLICAS: min_replicas} | ({MIN_RACKS: min_racks} if min_racks else {})
+    settings |= ROLLING if saturation else {}
+    enough = min(100, max(20, int(rate)))
+    names = [name, *(cleaned_topics(name) if saturation else ())]
     spec = {"cluster": cluster.state.spec.model_dump(), "topic": name, "rate": rate, **settings, **(reported or {})}
     with RunFolder.create(runs, name, kind="other", seed=seed, spec=spec) as run:
         distribution = cluster.distribution
         run.update(versions=distribution.versions("distribution"), patches=distribution.patches)
         topics = Topics(cluster.bootstrap)
         topics.create(name, assignment, **{key.replace(".", "_"): value for key, value in settings.items()})
+        if saturation:
+            create_cleaned(cluster, run, name, assignment, settings)
         cluster.wait_in_sync()
         with load_clients(run, resident) as load, Observer(run, name, len(assignment), lambda: _bootstrap(cluster)):
-            with progress.step("load"):
-                producers = _start(load, cluster, name, rate)
-                moves_on(producers[0], 0)
-            try:
-                story(FaultPlace(cluster, run, name, min_replicas))
-            except NeedsOperator:
-                read_timeline(cluster, run, [name])
-                raise
+            with ExitStack() as more:
+                with progress.step("saturating load" if saturation else "load"):
+                    producers = _start(load, cluster, name, rate)
+                    bulk = None
+                    if saturation:
+                        limit, transactions = saturation.bandwidth, _allows_transactions(cluster)
+                        bulk = more.enter_context(
+                            saturated(cluster, load, name, rate, limit, transactions=transactions)
+                        )
+                    moves_on(producers[0], 0, enough)
+                try:
+                    story(FaultPlace(cluster, run, name, min_replicas, bulk))
+                except NeedsOperator:
+                    read_timeline(cluster, run, names)
+                    raise
             cluster.wait_in_sync()
             with run.phase("healed"), progress.step("writes after healing"):
-                moves_on(producers[0], _acked(producers[0]))
+                moves_on(producers[0], _acked(producers[0]), enough)
                 for producer in producers:
                     commits(producer)
             load.stop()
             with progress.step("replicas read"):
-                read_replicas(cluster, run, name, dict(enumerate(map(list, assignment))))
+                for topic in names:
+                    read_replicas(cluster, run, topic, dict(enumerate(map(list, assignment))))
                 # Last: by now the high watermark has come to the end of the logs.
                 load.read_back(name, cluster, "read_committed")
+                if saturation:
+                    load.read_back(cleaned_topics(name)[1], cluster, "read_committed")
         with progress.step("metadata log read"):
-            read_timeline(cluster, run, [name])
+            read_timeline(cluster, run, names)
     return run.path
 
 
@@ -95,13 +114,17 @@ def cycle_producers(bootstrap: str, topic: str, rate: float, level: int) -> list
 
 def _start(load: LoadClients, cluster: KafkaCluster, topic: str, rate: float) -> list[LoadClient]:
     requested = cycle_producers(cluster.bootstrap, topic, rate, cluster.formatted_level)
-    brokers = cluster.plan.brokers
-    if len({node.rack for node in brokers}) < len(brokers):
+    if not _allows_transactions(cluster):
         requested = [produce for produce in requested if not produce.transaction_records]
     started = [load.start(produce, cluster) for produce in requested]
     for process in started:
         process.resume()
     return started
+
+
+def _allows_transactions(cluster: KafkaCluster) -> bool:
+    brokers = cluster.plan.brokers
+    return len({node.rack for node in brokers}) == len(brokers)
 
 
 def _bootstrap(cluster: KafkaCluster) -> str:
@@ -110,14 +133,14 @@ def _bootstrap(cluster: KafkaCluster) -> str:
     return ",".join(n.node.endpoint for n in brokers if n.look()[1] is not ProcessState.PAUSED)
 
 
-def moves_on(client: LoadClient, before: int) -> None:
-    """Waits until the client has at least 100 acknowledgements more. Raises WaitTimeout."""
+def moves_on(client: LoadClient, before: int, more: int = 100) -> None:
+    """Waits until the client has at least that many acknowledgements more. Raises WaitTimeout."""
 
     def probe() -> bool | Pending:
         now = _acked(client)
-        return now >= before + 100 or Pending(f"{now} acknowledged, {before} before")
+        return now >= before + more or Pending(f"{now} acknowledged, {before} before")
 
-    wait_for("100 acknowledgements", probe, 120)
+    wait_for(f"{more} acknowledgements", probe, 120)
 
 
 def commits(client: LoadClient) -> None:

@@ -11,6 +11,7 @@ from typing import Any
 from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
 from harness.common.wait import Pending, pause, wait_for
 from harness.faults.disk import disk_full
+from harness.faults.file_system import disk_failed, disk_filled, disk_hung
 from harness.faults.network import cut, delay, disconnected, slowed, staggered_cut
 from harness.faults.new_disk import disk_replaced
 from harness.faults.partitions import leaders_moved, replicas_moved
@@ -19,6 +20,7 @@ from harness.faults.process import nodes_down
 from harness.faults.rolling import rolling_restart
 from harness.faults.settings import changed
 from harness.recording.degrades import DEGRADE
+from harness.soak.disks import cut_power_twice, is_mounted, known_start_failure_repaired, lose_rack
 from harness.soak.leaders import wait_for_leaders
 from harness.soak.outage import outage
 from harness.soak.place import FaultPlace as FaultPlace
@@ -32,10 +34,23 @@ def act(place: FaultPlace, fault: ScheduledFault) -> None:
 
     Raises RackspanError, or NeedsOperator if a partition stays without a leader: a soak never forces an election.
     """
+    if place.bulk:
+        place.bulk.burst()
+    if fault.what in OUTAGES:
+        outage(place, fault)
+        return
+    with known_start_failure_repaired(place):
+        _inject(place, fault)
+    wait_for_leaders(place)
+    place.wait_in_sync()
+
+
+def _inject(place: FaultPlace, fault: ScheduledFault) -> None:
     match fault.what:
-        case what if what in OUTAGES:
-            outage(place, fault)
-            return
+        case "power_cut_twice":
+            cut_power_twice(place, fault, _target(place, fault))
+        case "lose_rack":
+            lose_rack(place, fault)
         case "cut_behind_pause":
             _cut_behind_pause(place, fault)
         case "degrade":
@@ -46,8 +61,6 @@ def act(place: FaultPlace, fault: ScheduledFault) -> None:
         case _:
             with _made(place, fault):
                 pause(fault.seconds)
-    wait_for_leaders(place)
-    place.cluster.wait_in_sync()
 
 
 def _made(place: FaultPlace, fault: ScheduledFault) -> AbstractContextManager[Any]:
@@ -61,6 +74,14 @@ def _made(place: FaultPlace, fault: ScheduledFault) -> AbstractContextManager[An
             return _cut(place, fault)
         case "replace_disk":
             return disk_replaced(cluster, _target(place, fault), events=run, name=name)
+        case "lose_controller":
+            return disk_replaced(cluster, _target(place, fault), events=run, name=name, controllers=True)
+        case "disk_hang":
+            return disk_hung(cluster, _target(place, fault), events=run, name=name)
+        case "disk_error":
+            return disk_failed(cluster, _target(place, fault), events=run, name=name)
+        case "disk_full" if is_mounted(cluster):
+            return disk_filled(cluster, _target(place, fault), events=run, name=name)
         case "disk_full":
             return disk_full(cluster, _target(place, fault), events=run, name=name)
         case "move_leaders":

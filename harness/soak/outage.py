@@ -10,6 +10,7 @@ from harness.faults.base import fault as recorded
 from harness.faults.new_disk import replace_disk
 from harness.faults.power import lose_unflushed
 from harness.faults.process import heal
+from harness.soak.disks import known_start_failure_repaired
 from harness.soak.leaders import wait_for_leaders
 from harness.soak.minimums import Minimums
 from harness.soak.place import FaultPlace
@@ -28,7 +29,10 @@ def outage(place: FaultPlace, fault: ScheduledFault) -> None:
     controllers = [n.name for n in cluster.plan.controllers] if fault.what == "kill_cluster" else []
     nodes = [name for rack in racks for name in _brokers(place, rack)] + controllers
     minimums = Minimums(place, fault)
-    with recorded(fault.kind, lambda: None, lambda: heal(cluster, nodes), place.run, {"nodes": nodes, "how": "kill"}):
+    with (
+        known_start_failure_repaired(place),
+        recorded(fault.kind, lambda: None, lambda: heal(cluster, nodes), place.run, {"nodes": nodes, "how": "kill"}),
+    ):
         gap = milliseconds(fault.much) / 1000
         for rack in racks[:-1]:
             _kill(place, _brokers(place, rack))
@@ -46,7 +50,7 @@ def outage(place: FaultPlace, fault: ScheduledFault) -> None:
             minimums.wait_for_expiry()
         pause(gap)
     wait_for_leaders(place)
-    cluster.wait_in_sync()
+    place.wait_in_sync()
     minimums.put_back()
 
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.run_folder.run_folder import RunFolder
+from harness.soak.pace import Pace
 
 
 @dataclass(frozen=True)
@@ -16,3 +17,10 @@ class FaultPlace:
     run: RunFolder
     topic: str
     min_replicas: int
+    bulk: Pace | None = None  # only in a saturated cycle
+
+    def wait_in_sync(self) -> None:
+        """Lets all replicas catch up. Raises WaitTimeout."""
+        if self.bulk:
+            self.bulk.rest()
+        self.cluster.wait_in_sync()

@@ -18,6 +18,7 @@ from harness.faults.power import rack_power_cut
 from harness.recording.log_files import Tail
 from harness.soak.cycle import run_cycle
 from harness.soak.inject import FaultPlace, paused_out
+from harness.soak.saturation import Saturation
 
 _TAILS: tuple[Tail, ...] = ("none", "torn", "zeros")
 
@@ -29,6 +30,7 @@ def run_control(
     seed: int,
     min_racks: int,
     progress: Progress | None = None,
+    saturation: Saturation | None = None,
 ) -> Path:
     """Plays it on a cluster with two brokers in each of racks a and b, and controllers elsewhere; returns the run.
 
@@ -59,4 +61,5 @@ def run_control(
             min_racks=min_racks,
             reported={"tail": tail, "alone_seconds": alone},
             progress=progress,
+            saturation=saturation,
         )

@@ -45,6 +45,13 @@ class Cycle:
         }
         return cls(number, run, faults, verdict)
 
+    def add_internal_logs(self, equal: dict[str, bool]) -> None:
+        """Adds whether the replicas of each internal partition were equal after this cycle."""
+        self.verdict["internal_logs"] = equal
+        if different := sum(not same for same in equal.values()):
+            self.verdict["verdict"] = "anomalies"
+            self.verdict["counts"] = self.verdict["counts"] | {"divergent-internal-logs": different}
+
     def plain(self) -> dict[str, Any]:
         """Plain data for JSON."""
         return {"cycle": self.number, "run": self.run, "faults": [f.plain() for f in self.faults], **self.verdict}
@@ -126,7 +133,23 @@ class Soak:
         """Options, tables, the promises that nothing tried, and what elections lost of acks=min.insync.replicas."""
         never = f"never exercised, so the result is unknown: {', '.join(self.untried)}" if self.untried else ""
         lost = lost_to_elections([c.verdict for c in self.cycles])
-        return "\n\n".join(filter(None, (self.options(), self.by_kind(), self.table(), self.tried(), never, lost)))
+        tables = (self.by_kind(), self.table(), self.tried())
+        return "\n\n".join(filter(None, (self.options(), *tables, self.cleanup(), self.internal_logs(), never, lost)))
+
+    def cleanup(self) -> str:
+        """The sentence on saturated cycles; empty where there were none."""
+        totals = [c.verdict["totals"] for c in self.cycles if "removed_by_retention" in c.verdict["totals"]]
+        deleted, compacted = (sum(t.get(f"removed_by_{how}", 0) for t in totals) for how in ("retention", "compaction"))
+        removed = f"retention removed {deleted} acknowledged records, and compaction {compacted}"
+        return f"saturated cycles: {len(totals)}; {removed}" if totals else ""
+
+    def internal_logs(self) -> str:
+        """The sentence on the last comparison of each cluster; empty where there was none."""
+        compared = [one for c in self.cycles for one in c.verdict.get("internal_logs", {}).items()]
+        different = ", ".join(log for log, same in compared if not same) or "none"
+        return (
+            f"internal partitions compared: {len(compared)}; with different replicas: {different}" if compared else ""
+        )
 
     def options(self) -> str:
         """The origin in one line, without the kinds of fault: the table has those."""
@@ -177,6 +200,10 @@ def words(fault: ScheduledFault) -> str:
         return _outage_words(fault) + tail
     if fault.what == "cut_behind_pause":
         return f"rack {fault.other} paused, power cut of rack {fault.target}{tail}"
+    if fault.what == "lose_rack":
+        return f"rack {fault.target} loses every disk" + (", all nodes crash" if fault.whom == "all" else "")
+    if fault.what == "lose_controller":
+        return "the active controller loses its disk"
     if fault.what == "degrade":
         return f"power cut of rack {fault.other}{tail}, degrade to rack {fault.target}"
     whom = "" if fault.whom == "all" else f" {fault.whom}"

@@ -6,13 +6,14 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
 from harness.admin.cluster_defaults import set_default
 from harness.admin.topics import MIN_RACKS, Topics
 from harness.benchmark.load_clients import resident_of
+from harness.cluster.disk_image import FileSystem
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError, usage_error
 from harness.common.progress import Progress
@@ -20,10 +21,13 @@ from harness.distribution.locate import find
 from harness.load.resident import ResidentClient
 from harness.soak.checker_process import CheckerProcess, checker_version
 from harness.soak.cycle import run_cycle
+from harness.soak.disks import complete_racks, is_mounted, mount_all
 from harness.soak.inject import FaultPlace, act
+from harness.soak.internal_logs import compare_internal_logs
 from harness.soak.leaders import NeedsOperator
 from harness.soak.parts import carried_on
 from harness.soak.results import Cycle, Soak, words
+from harness.soak.saturation import BROKER_SETTINGS, Saturation, cleaned_topics
 from harness.soak.schedule import EVERYWHERE, Kind, ScheduledFault, schedule, without_degrades
 from harness.spec.cluster_spec import ClusterSpec
 from harness.spec.rackspan_level import formatted_level
@@ -45,23 +49,31 @@ def run_soak(
     kinds: Sequence[Kind] = EVERYWHERE,
     faults_per_cycle: int = 1,
     progress: Progress | None = None,
+    file_systems: Sequence[FileSystem] = (),
+    saturation: Saturation | None = None,
 ) -> Soak:
     """Runs the cycles and writes soak.json and soak.md anew after each; ends early when one is not ok.
 
     The faults follow from `seed`, the number of the cycle, `kinds` and `faults_per_cycle`, so that `first` replays one,
-    or carries on the soak that `out` holds. While a cycle is evaluated the next one runs already. Raises RackspanError.
+    or carries on the soak that `out` holds. While a cycle is evaluated the next one runs already.
+    With `file_systems`, each node gets a real one, which needs root. Raises RackspanError.
     """
     progress = progress or Progress()
-    options = {"seed": seed, "min_racks": min_racks, "rate": rate, "faults_per_cycle": faults_per_cycle}
+    options: dict[str, Any] = {"seed": seed, "min_racks": min_racks, "rate": rate, "faults_per_cycle": faults_per_cycle}
+    saturation = saturation or Saturation()
+    strain = {"disks": ",".join(file_systems), "saturate": saturation.share, "bandwidth": saturation.bandwidth}
+    options |= {name: value for name, value in strain.items() if value}
     soak = carried_on(out, options | {"kinds": [f"{what}:{whom}" for what, whom in kinds]} | _tested(spec), first)
     protected = min_racks > 1 and DEGRADES in find(spec.distribution).patches
     kinds = kinds if protected else _for_unprotected_topics(kinds)
     with (
-        KafkaCluster.running(spec, progress=progress) as cluster,
+        KafkaCluster.running(_with_settings(spec, saturation), progress=progress) as cluster,
         resident_of(cluster) as resident,
         _evaluating(out) as evaluate,
         _logs_kept_on_failure(cluster, soak, out),
     ):
+        if file_systems:
+            mount_all(cluster, file_systems)
         if protected:  # for the transaction log, which has to survive the same faults
             cluster.backend.enter()
             set_default(cluster.alive_brokers(), MIN_RACKS, str(min_racks))
@@ -82,6 +94,7 @@ def run_soak(
                     rate=rate,
                     min_racks=min_racks,
                     progress=progress,
+                    saturation=saturation if saturation.includes(number) else None,
                 )
             except NeedsOperator as e:
                 stuck = Cycle.stuck(number, e.run, faults, e.partitions)
@@ -93,13 +106,25 @@ def run_soak(
             if not soak.good:
                 break
             # The next faults may take more than a promise bears: an electable set would wait for its members.
-            Topics(cluster.bootstrap).delete(f"cycle-{number}")
+            name = f"cycle-{number}"
+            for topic in (name, *(cleaned_topics(name) if saturation.includes(number) else ())):
+                Topics(cluster.bootstrap).delete(topic)
             waiting = _Waiting(number, run, faults, evaluate(run))
         else:
             if waiting is not None:
                 _evaluated(soak, out, waiting, progress)
+                with progress.step("replicas of internal topics compared"):
+                    soak.cycles[-1].add_internal_logs(compare_internal_logs(cluster))
+                soak.write(out)
         cluster.progress = quiet
     return soak
+
+
+def _with_settings(spec: ClusterSpec, saturation: Saturation) -> ClusterSpec:
+    # The checker needs the whole metadata log, and a controller with a new disk would start from a snapshot.
+    controller = {"metadata.log.max.snapshot.interval.ms": "0"} if spec.controllers >= 3 else {}
+    broker = BROKER_SETTINGS if saturation.share else {}
+    return spec.model_copy(update={"controller": controller | spec.controller, "broker": broker | spec.broker})
 
 
 def _for_unprotected_topics(kinds: Sequence[Kind]) -> Sequence[Kind]:
@@ -180,7 +205,10 @@ def faults_of(
     """The faults of one cycle on this cluster."""
     brokers = cluster.plan.brokers
     racks = list(dict.fromkeys(n.rack for n in brokers))
-    return schedule(seed, number, racks, [n.name for n in brokers], kinds, per_cycle)
+    faults = schedule(seed, number, racks, [n.name for n in brokers], kinds, per_cycle)
+    if complete := complete_racks(cluster.state.spec):
+        faults = [replace(f, target=complete[number % len(complete)]) if f.what == "lose_rack" else f for f in faults]
+    return [replace(f, tail="none") for f in faults] if is_mounted(cluster) else faults
 
 
 def play(
@@ -195,6 +223,7 @@ def play(
     min_replicas: int = 2,
     rate: float = 100,
     progress: Progress | None = None,
+    saturation: Saturation | None = None,
 ) -> Path:
     """One cycle with these faults, one after another, on a topic with a partition led by each broker; its run folder.
 
@@ -220,4 +249,5 @@ def play(
         rate=rate,
         reported={"cycle": number, "faults": [f.plain() for f in faults]},
         progress=progress,
+        saturation=saturation,
     )

@@ -40,6 +40,11 @@ What = Literal[
     "minimum_degraded",
     "minimum_restored",
     "minimum_expired",
+    "disk_hang",
+    "disk_error",
+    "power_cut_twice",
+    "lose_controller",
+    "lose_rack",
 ]
 Whom = Literal["node", "rack", "pair", "leader", "controller", "all", "outage", "recovery"]
 Loses = Literal["", "disk", "unflushed"]
@@ -103,6 +108,30 @@ EVERYWHERE: tuple[Kind, ...] = tuple(_WEIGHTS)
 NETWORK: tuple[Kind, ...] = tuple(_NETWORK)
 _NEEDS: dict[What, str] = {"delay": "delay", "loss": "delay", "slow": "slow"}  # of a backend; the others need cut
 
+_DISKS: dict[Kind, int] = {
+    ("disk_hang", "leader"): 4,
+    ("disk_hang", "node"): 4,
+    ("disk_hang", "controller"): 2,
+    ("disk_error", "node"): 4,
+    ("disk_error", "controller"): 2,
+    ("power_cut_twice", "rack"): 4,
+    ("lose_controller", "controller"): 3,
+    ("lose_rack", "rack"): 3,
+    ("lose_rack", "all"): 2,
+}
+DISKS: tuple[Kind, ...] = tuple(_DISKS)
+# The requirements of these faults, in the words that tell a user how to meet them.
+MOUNTED = "--disks ext4,xfs as root"
+QUORUM = "--controllers 3"
+RACK_WITH_CONTROLLER = "--controllers 3 with one of them in a rack of brokers"
+_DISK_NEEDS: dict[What, str] = {
+    "disk_hang": MOUNTED,
+    "disk_error": MOUNTED,
+    "power_cut_twice": MOUNTED,
+    "lose_controller": QUORUM,
+    "lose_rack": RACK_WITH_CONTROLLER,
+}
+
 _TAILS: tuple[Tail, ...] = ("none", "torn", "zeros")
 _LOSSES: tuple[Loses, ...] = ("disk", "disk", "unflushed")
 _GAPS = ("0ms", "500ms", "3000ms")  # at once, before the controller fences a killed broker, and after that
@@ -147,12 +176,17 @@ def kinds_of(text: str, can: Collection[str]) -> tuple[Kind, ...]:
     Raises RackspanError: exit code 2 for a kind that there is not, 4 for one that the backend cannot do.
     """
     possible = EVERYWHERE + tuple(k for k in NETWORK if _NEEDS.get(k[0], "cut") in can) + RECOVERY
+    possible += tuple(k for k in DISKS if _DISK_NEEDS[k[0]] in can)
     found: list[Kind] = []
     for part in filter(None, (p.strip().replace("-", "_") for p in text.split(","))):
-        known = [k for k in EVERYWHERE + NETWORK + RECOVERY if part in (k[0], f"{k[0]}:{k[1]}")]
+        known = [k for k in EVERYWHERE + NETWORK + RECOVERY + DISKS if part in (k[0], f"{k[0]}:{k[1]}")]
         if not known:
             raise _no_kind(part)
         if not any(k in possible for k in known):
+            if need := _DISK_NEEDS.get(known[0][0]):
+                raise usage_error(
+                    f"cannot inject the fault {part}", observed="this cluster lacks its disks", do=f"use {need}"
+                )
             raise environment_error(
                 f"this backend cannot inject the fault {part}",
                 observed=f"the backend lacks: {', '.join(sorted({_NEEDS.get(k[0], 'cut') for k in known}))}",
@@ -162,10 +196,17 @@ def kinds_of(text: str, can: Collection[str]) -> tuple[Kind, ...]:
     return tuple(dict.fromkeys(found)) or possible
 
 
+def left_out(can: Collection[str]) -> list[str]:
+    """Sentences on the disk faults that a cluster with these capabilities does not get."""
+    missing = dict.fromkeys(need for need in _DISK_NEEDS.values() if need not in can)
+    lines = [f"left out: {', '.join(w for w, n in _DISK_NEEDS.items() if n == need)} (use {need})" for need in missing]
+    return lines if MOUNTED in can else [*lines, f"power cuts and full disks are simulated (use {MOUNTED})"]
+
+
 def without_degrades(kinds: Sequence[Kind]) -> tuple[Kind, ...]:
     """The kinds that a cluster can have whose topics require no racks, or that knows no degrades."""
     # Without a minimum of racks, elections are those of Apache Kafka, which may elect a broker that has lost its data.
-    return tuple(kind for kind in kinds if kind[0] not in ("degrade", *OUTAGES))
+    return tuple(kind for kind in kinds if kind[0] not in ("degrade", *OUTAGES) and kind != ("lose_rack", "all"))
 
 
 def schedule(
@@ -185,7 +226,7 @@ def schedule(
     rng = random.Random(f"{seed}/{cycle}")
     drawn = [_in_turn(seed, number, kinds) for number in range(begin, begin + per_cycle)]
     if rng.random() < 0.5:
-        weights = _WEIGHTS | _NETWORK | _RECOVERY
+        weights = _WEIGHTS | _NETWORK | _RECOVERY | _DISKS
         drawn += rng.choices(list(kinds), weights=[weights[k] for k in kinds])
     return [_fault(rng, kind, racks, brokers) for kind in drawn]
 
@@ -210,6 +251,12 @@ def _fault(rng: random.Random, kind: Kind, racks: Sequence[str], brokers: Sequen
     target = {"rack": rack, "pair": rack, "node": node, "leader": "", "controller": "", "all": ""}[whom]
     if what == "change_config" and default:
         target = "cluster"
+    if what == "disk_hang":  # on both sides of the 5 s after which a broker is fenced
+        return ScheduledFault(what, whom, target, 2 * seconds)
+    if what == "power_cut_twice":
+        return ScheduledFault(what, whom, target, seconds, much=f"{rng.randrange(2000, 9000)}ms")
+    if what == "lose_rack":
+        return ScheduledFault(what, whom, rack, seconds)
     return ScheduledFault(
         what,
         whom,
@@ -249,7 +296,7 @@ def _outage(rng: random.Random, kind: Kind, racks: Sequence[str], *, one_broker_
 
 
 def _no_kind(part: str) -> Exception:
-    names = list(dict.fromkeys(k[0] for k in EVERYWHERE + NETWORK + RECOVERY))
+    names = list(dict.fromkeys(k[0] for k in EVERYWHERE + NETWORK + RECOVERY + DISKS))
     near = difflib.get_close_matches(part, names, 1)
     return usage_error(
         f"fault {part!r} not found",

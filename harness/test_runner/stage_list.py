@@ -250,7 +250,7 @@ def _soak(out: Path, full: bool) -> Sequence[str]:
         "degrade,replace_disk:leader,kill_racks,kill_racks_lose_data,minimum_lowered:recovery,minimum_raised:outage,"
         "minimum_degraded:outage,minimum_restored:recovery,minimum_expired:outage,"
     ) + ("cut:rack,cut_one_way,stagger" if backend == "netns" else "pause:rack,pause:controller,change_config")
-    short = ("--cycles", "4", "--faults-per-cycle", "5", "--rate", "20", "--faults", faults)
+    short = ("--cycles", "4", "--faults-per-cycle", "5", "--rate", "20", "--saturate", "0", "--faults", faults)
     cycles = ("--cycles", "24", "--faults-per-cycle", "2") if full else short
     return (_COMMAND, "soak", "--seed", str(first_seed() + 1), *cycles, "--backend", backend, "--out", str(out))
 

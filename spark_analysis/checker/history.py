@@ -98,6 +98,11 @@ class History:
                 )
         return found
 
+    @property
+    def cleanups(self) -> list[Row]:
+        """The notes on topics with retention or compaction."""
+        return self._notes("cleanup")
+
     @cached_property
     def transactions(self) -> list[Row]:
         """The transactions of all producers: topic, producer, first and last sequence, and outcome."""

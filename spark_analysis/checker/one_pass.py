@@ -16,6 +16,7 @@ import numpy as np
 
 from spark_analysis.checker import (
     bucket,
+    cleaned,
     elections,
     poll_rules,
     records,
@@ -104,6 +105,7 @@ def evaluate(history: History, runner: Runner, min_racks: int | None = None, bit
         "polled": sum(one.polled for one in summaries),
         "watermarks": len(history.watermarks),
     }
+    numbers |= cleaned.evaluate(history, found)
     return Evaluation(found, numbers, places, observed_to(buckets, history.watermarks))
 
 

@@ -56,9 +56,21 @@ def test_a_hung_disk_blocks_writes_until_it_is_thawed(image: DiskImage) -> None:
         assert writing.result(STUCK) == len("late")
 
 
+@pytest.mark.variant
+def test_a_full_disk_rejects_writes_until_it_gets_room(image: DiskImage) -> None:
+    image.fill()
+    with pytest.raises(OSError, match="No space left"):
+        (image.directory / "more").write_bytes(bytes(1 << 20))
+    image.make_room()
+    image.fail()
+    image.unmount()
+    image.mount()
+    assert (image.directory / "more").write_bytes(bytes(1 << 20)) == 1 << 20
+
+
 def test_a_directory_without_its_image_gets_no_request(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(fcntl, "ioctl", lambda *_: pytest.fail("the request was sent"))
     (tmp_path / "data").mkdir()
-    for inject in (DiskImage.fail, DiskImage.freeze):
+    for inject in (DiskImage.fail, DiskImage.freeze, DiskImage.fill):
         with pytest.raises(RackspanError, match="is not mounted"):
             inject(DiskImage(tmp_path / "data"))

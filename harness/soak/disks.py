@@ -1,0 +1,101 @@
+"""The real file systems of a soak, the faults that take whole disks, and their repair as the manual describes it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from itertools import cycle
+
+from harness.cluster.disk_image import FileSystem, images
+from harness.cluster.kafka_cluster import KafkaCluster
+from harness.cluster.readiness import NodeFailed
+from harness.common.wait import pause
+from harness.faults.base import fault as recorded
+from harness.faults.file_system import mount_disks
+from harness.faults.new_disk import replace_disk, wait_voters_missed
+from harness.faults.power import lose_unflushed, power_cut
+from harness.faults.process import heal
+from harness.hosts.host import ProcessState
+from harness.recording.log_files import METADATA
+from harness.soak.place import FaultPlace
+from harness.soak.schedule import MOUNTED, QUORUM, RACK_WITH_CONTROLLER, ScheduledFault
+from harness.spec.cluster_spec import ClusterSpec
+from harness.spec.links import milliseconds
+from harness.spec.topology import plan
+
+_BYTES = 2 * 1024**3
+
+
+def abilities(spec: ClusterSpec, file_systems: Sequence[FileSystem]) -> set[str]:
+    """The requirements of disk faults that this cluster meets."""
+    quorum = spec.controllers >= 3 and not spec.has_static_quorum
+    met = {MOUNTED: bool(file_systems), QUORUM: quorum, RACK_WITH_CONTROLLER: quorum and bool(complete_racks(spec))}
+    return {name for name, holds in met.items() if holds}
+
+
+def complete_racks(spec: ClusterSpec) -> list[str]:
+    """The racks with brokers and with controllers that the quorum can lose."""
+    held = [node.rack for node in plan(spec).controllers]
+    return [rack for rack, brokers in spec.racks.items() if brokers and 0 < 2 * held.count(rack) < len(held)]
+
+
+def mount_all(cluster: KafkaCluster, file_systems: Sequence[FileSystem]) -> None:
+    """Restarts all nodes on file systems of their own, of these types in turn. Raises RackspanError."""
+    cluster.stop("all")
+    for node, file_system in zip(cluster.plan.nodes, cycle(file_systems)):
+        mount_disks(cluster, node.name, file_system, size=_BYTES)
+    cluster.start("all")
+
+
+def is_mounted(cluster: KafkaCluster) -> bool:
+    """True if the nodes have file systems of their own."""
+    return bool(images(cluster.folder))
+
+
+def cut_power_twice(place: FaultPlace, fault: ScheduledFault, target: str) -> None:
+    """Cuts the power again while the nodes start, recover their logs or catch up. Raises RackspanError."""
+    with power_cut(place.cluster, target, events=place.run, name=fault.kind) as names:
+        nodes = place.cluster.select(names)
+        for node in nodes:
+            node.start()
+        pause(milliseconds(fault.much) / 1000)
+        if failed := [node for node in nodes if node.look()[1] is ProcessState.GONE]:
+            raise NodeFailed(failed[0])
+        place.cluster.kill(names)
+        place.run.event("fault", "power cut again", "point", {"nodes": names})
+        for node in nodes:
+            lose_unflushed(node)
+
+
+def lose_rack(place: FaultPlace, fault: ScheduledFault) -> None:
+    """Replaces every disk of a rack. With `all`, the other racks crash too, and start first. Raises RackspanError."""
+    cluster = place.cluster
+    lost = cluster.select(f"rack:{fault.target}")
+    names = [node.name for node in lost]
+    others = [node.name for node in cluster.plan.nodes if node.name not in names and fault.whom == "all"]
+    down = names + others
+    with recorded(fault.kind, lambda: cluster.kill(down), lambda: heal(cluster, down), place.run, {"nodes": down}):
+        for node in lost:
+            replace_disk(node)
+        place.run.event("fault", "data lost", "point", {"nodes": names, "loses": "disk"})
+        heal(cluster, others)
+        wait_voters_missed(cluster, lost)
+
+
+@contextmanager
+def known_start_failure_repaired(place: FaultPlace) -> Iterator[None]:
+    """Repairs brokers that exit with "Expected to be Follower", as "Known limits" says. Raises other failures."""
+    try:
+        yield
+    except NodeFailed:
+        failed = [
+            node
+            for node in place.cluster.select("brokers")
+            if node.look()[1] is ProcessState.GONE and "Expected to be Follower" in node.host.tail(node.console_file)
+        ]
+        if not failed:
+            raise
+        for node in failed:
+            node.host.run(["rm", "--", f"{node.data_dir}/{METADATA}/quorum-state"])
+            place.run.event("fault", "quorum-state deleted", "point", {"node": node.name})
+        heal(place.cluster, "all")
