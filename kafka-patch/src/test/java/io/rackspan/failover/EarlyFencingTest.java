@@ -138,7 +138,7 @@ final class EarlyFencingTest {
 
     @Test
     void nobodyIsFencedIfTheOtherBrokersSpanTooFewRacks() {
-        cluster = new TimedCluster("abb", ROTATED);
+        cluster = new TimedCluster(3, "abc", ROTATED, Map.of("min.insync.racks", "3"));
         cluster.pause(1);
         assertFencedAfter(LONG_MS);
     }

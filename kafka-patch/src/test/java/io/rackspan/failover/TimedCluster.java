@@ -98,6 +98,12 @@ final class TimedCluster implements AutoCloseable {
         broker(id).lastHeartbeatMs = time.milliseconds() - (long) id * TICK_MS;
     }
 
+    /** An operator reorders the replicas and requests a preferred election. */
+    void prefer(int index, Integer... replicas) {
+        controller.reassign(index, List.of(replicas));
+        failover.electPreferred(index);
+    }
+
     TimedBroker broker(int id) {
         return brokers.get(id);
     }

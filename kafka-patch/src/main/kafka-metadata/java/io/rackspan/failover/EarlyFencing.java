@@ -50,7 +50,8 @@ public final class EarlyFencing {
         return nowMs >= decisions.get(suspect).fenceAtMs;
     }
 
-    private boolean isUnderWay(int suspect, Reachability.Broker broker, long nowMs) {
+    /** True if {@link #begin} has been called in this period of silence. */
+    public boolean isUnderWay(int suspect, Reachability.Broker broker, long nowMs) {
         Decision last = decisions.get(suspect);
         return last != null && last.brokerEpoch == broker.epoch() && nowMs - last.atMs < broker.silentMs();
     }

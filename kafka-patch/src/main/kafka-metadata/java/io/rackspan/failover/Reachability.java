@@ -51,7 +51,23 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
     public boolean isConfirmedSilent(int suspect) {
         List<Integer> witnesses = heard().stream().filter(broker -> contact(broker, suspect) != null).toList();
         return brokers.get(suspect).silentMs >= settings.timeoutMs() && !witnesses.isEmpty()
-            && witnesses.stream().allMatch(witness -> silentMs(witness, suspect) >= settings.timeoutMs());
+            && witnesses.stream().allMatch(witness -> silentMs(witness, suspect) >= settings.timeoutMs())
+            && (!witnesses.stream().allMatch(witness -> wasCutBefore(witness, suspect)) || isRackSilent(rack(suspect)));
+    }
+
+    /** A witness behind a cut link would confirm every late heartbeat. */
+    private boolean wasCutBefore(int witness, int suspect) {
+        return contact(witness, suspect).silentMs() - brokers.get(suspect).silentMs >= 2L * settings.timeoutMs();
+    }
+
+    /**
+     * True if every broker of the rack has been silent for one and a half timeouts, while the heartbeats of all other
+     * brokers arrived without a gap. An overload rarely divides the brokers that cleanly.
+     */
+    public boolean isRackSilent(String rack) {
+        long limitMs = 3L * settings.timeoutMs() / 2;
+        return brokers.values().stream()
+            .allMatch(broker -> (broker.rack.equals(rack) ? broker.silentMs : broker.steadyMs) >= limitMs);
     }
 
     /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package org.apache.kafka.controller;
 
+import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.utils.Time;
 
@@ -28,6 +29,13 @@ public final class SimulatedFailover {
         this.controller = controller;
         this.failover = new EarlyFailover(new EarlyFailover.Managers(managers.features(), managers.cluster(),
             managers.replication(), managers.configs()), properties, new FailoverMetrics(), time, events::add);
+    }
+
+    /** An operator requests the election of the preferred replica. */
+    public void electPreferred(int index) {
+        SimulatedManagers managers = controller.managers;
+        controller.commit(new RequestedElections(managers.replication(), managers.features(), failover::electAcrossCuts)
+            .attempt(SimulatedRequests.elect(index, ElectionType.PREFERRED), true));
     }
 
     /** Precedes the controller's processing of a heartbeat. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package org.apache.kafka.controller;
 
+import org.apache.kafka.server.common.TopicIdPartition;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
@@ -13,6 +14,8 @@ import io.rackspan.failover.FailoverMetrics;
 import io.rackspan.failover.Reachability;
 import io.rackspan.failover.Witnesses;
 
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -73,6 +76,18 @@ final class EarlyFailover {
         if (report.hasSilence()) {
             submit.accept(this::step);
         }
+    }
+
+    /** The changes for those of the partitions that {@link IsolatedLeaders#electPreferred} serves. */
+    Map<TopicIdPartition, ApiMessageAndVersion> electAcrossCuts(Collection<TopicIdPartition> ids) {
+        Map<TopicIdPartition, ApiMessageAndVersion> changes = new HashMap<>();
+        if (RackspanVersion.hasEarlyFailover(managers.features.rackspanLevel())) {
+            Term now = term();
+            Reachability view =
+                now.witnesses.observe(managers.brokers.brokerRegistrations().values(), settings(), time.hiResClockMs());
+            ids.forEach(id -> now.isolated.electPreferred(id, view).ifPresent(change -> changes.put(id, change)));
+        }
+        return changes;
     }
 
     private ControllerResult<Void> step() {

@@ -75,6 +75,29 @@ final class IsolatedLeaders {
         return Optional.empty();
     }
 
+    /**
+     * Serves a requested election of a preferred replica that is in the other of two sites, behind a cut link. Neither
+     * site can meet the minimums, so only the operator can say which one continues. The replica may be in the ELR.
+     */
+    Optional<ApiMessageAndVersion> electPreferred(TopicIdPartition id, Reachability view) {
+        PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
+        int preferred = partition.preferredReplica();
+        if (!view.settings().handsOver() || !view.isCutOff(preferred, partition.leader)) {
+            return Optional.empty();
+        }
+        String topic = partitions.getTopic(id.topicId()).name();
+        RecoveryRules rules = partitions.recovery(topic).rules();
+        List<Integer> replicas = Replicas.toList(partition.replicas);
+        List<Integer> alive = replicas.stream().filter(replica -> rules.isAlive(partition, replica)).toList();
+        List<Integer> reached = alive.stream().filter(replica -> !view.isCutOff(replica, partition.leader)).toList();
+        if (rules.declaredRacks() <= 1 || alive.stream().map(view::rack).distinct().count() != 2
+                || minimums(topic, partition).test(reached)) {
+            return Optional.empty();
+        }
+        List<Integer> leaving = replicas.stream().filter(each -> !view.isCutOff(each, partition.leader)).toList();
+        return moves.move(id, leaving, replica -> replica == preferred);
+    }
+
     /** The test of an ISR against the minimums that are in force, so a degrade counts. */
     private Predicate<List<Integer>> minimums(String topic, PartitionRegistration partition) {
         EligibleSpan span = partitions.eligibleSpan(topic);

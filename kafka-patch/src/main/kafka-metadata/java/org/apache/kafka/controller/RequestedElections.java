@@ -47,12 +47,21 @@ final class RequestedElections {
     /** Runs an operation in the controller thread and commits its records. */
     interface Submit extends Function<Supplier<ControllerResult<Attempt>>, CompletableFuture<Attempt>> { }
 
+    /** Elects the preferred replicas that are behind a cut link, and returns the changes. */
+    interface AcrossCuts extends Function<Collection<TopicIdPartition>, Map<TopicIdPartition, ApiMessageAndVersion>> { }
+
     private final ReplicationControlManager partitions;
     private final FeatureControlManager features;
+    private final AcrossCuts acrossCuts;
 
     RequestedElections(ReplicationControlManager partitions, FeatureControlManager features) {
+        this(partitions, features, ids -> Map.of());
+    }
+
+    RequestedElections(ReplicationControlManager partitions, FeatureControlManager features, AcrossCuts acrossCuts) {
         this.partitions = partitions;
         this.features = features;
+        this.acrossCuts = acrossCuts;
     }
 
     CompletableFuture<ElectLeadersResponseData> elect(ElectLeadersRequestData request, Submit submit) {
@@ -91,6 +100,10 @@ final class RequestedElections {
     /** Elects what can be elected now. The first attempt of a request also asks leaders to hand over. */
     ControllerResult<Attempt> attempt(ElectLeadersRequestData request, boolean isFirst) {
         ControllerResult<ElectLeadersResponseData> result = partitions.electLeaders(request);
+        List<ApiMessageAndVersion> records = new ArrayList<>(result.records());
+        if (isPreferred(request)) {
+            electAcrossCuts(result.response(), records);
+        }
         Map<TopicPartition, PartitionResult> pending = new HashMap<>();
         List<TopicIdPartition> waiting = new ArrayList<>();
         results(result.response()).forEach((partition, outcome) -> {
@@ -99,11 +112,26 @@ final class RequestedElections {
                 waiting.add(new TopicIdPartition(partitions.getTopicId(partition.topic()), partition.partition()));
             }
         });
-        List<ApiMessageAndVersion> records = new ArrayList<>(result.records());
         if (isFirst && isPreferred(request)) {
             requestHandOvers(waiting, records);
         }
         return ControllerResult.of(records, new Attempt(result.response(), pending));
+    }
+
+    /** Replaces Kafka's results, which would keep unreachable replicas in the ISR for another lag limit, or fail. */
+    private void electAcrossCuts(ElectLeadersResponseData response, List<ApiMessageAndVersion> records) {
+        Map<TopicIdPartition, PartitionResult> outcomes = new HashMap<>();
+        results(response).forEach((id, outcome) -> {
+            Errors error = Errors.forCode(outcome.errorCode());
+            if (error == Errors.NONE || error == Errors.PREFERRED_LEADER_NOT_AVAILABLE) {
+                outcomes.put(new TopicIdPartition(partitions.getTopicId(id.topic()), id.partition()), outcome);
+            }
+        });
+        Map<TopicIdPartition, ApiMessageAndVersion> changes = acrossCuts.apply(outcomes.keySet());
+        records.removeIf(record -> record.message() instanceof PartitionChangeRecord change
+            && changes.containsKey(new TopicIdPartition(change.topicId(), change.partitionId())));
+        records.addAll(changes.values());
+        changes.keySet().forEach(id -> outcomes.get(id).setErrorCode(Errors.NONE.code()).setErrorMessage(null));
     }
 
     /** Appends a hand-over request for each of these partitions that needs one after the records so far. */

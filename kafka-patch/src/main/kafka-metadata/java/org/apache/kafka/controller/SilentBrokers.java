@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package org.apache.kafka.controller;
 
+import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
@@ -42,7 +43,9 @@ final class SilentBrokers {
     /** The records of the next step, which must be applied before the one after it. Empty if nothing is to be done. */
     List<ApiMessageAndVersion> step(Reachability view, long nowMs) {
         List<Integer> candidates = fencing.candidates(view, nowMs);
-        List<Integer> silent = candidates.stream().anyMatch(broker -> helpsWrites(broker, view))
+        boolean helps = candidates.stream().anyMatch(broker -> helpsWrites(broker, view))
+            || isSiteLost(candidates, view) && candidates.stream().anyMatch(broker -> helpsReads(broker, view, nowMs));
+        List<Integer> silent = helps
             ? candidates.stream().filter(broker -> !moves.risksUncleanElection(broker, candidates, configs))
                 .toList() : List.of();
         List<ApiMessageAndVersion> records = new ArrayList<>();
@@ -62,6 +65,21 @@ final class SilentBrokers {
             });
         }
         return records;
+    }
+
+    /** With two sites, a wrong verdict rejects writes that would only have waited, so it needs more evidence. */
+    private boolean isSiteLost(List<Integer> candidates, Reachability view) {
+        return !candidates.isEmpty() && view.isRackSilent(view.rack(candidates.get(0)))
+            && view.suspects().stream()
+                .noneMatch(suspect -> view.heard().stream().anyMatch(witness -> view.hears(witness, suspect)))
+            && brokers.brokerRegistrations().values().stream().map(BrokerRegistration::rack).distinct().count() == 2;
+    }
+
+    /** True if the other site can take over a partition that requires racks from the broker, or has just done so. */
+    private boolean helpsReads(int broker, Reachability view, long nowMs) {
+        return fencing.isUnderWay(broker, view.brokers().get(broker), nowMs) || moves.ledBy(broker).stream()
+            .filter(id -> partitions.recovery(partitions.getTopic(id.topicId()).name()).rules().declaredRacks() > 1)
+            .anyMatch(id -> moves.move(id, view.suspects(), view::isHeard).isPresent());
     }
 
     /** True if the broker has a replica of a topic that requires racks, and the brokers that are heard span them. */
