@@ -40,7 +40,9 @@ QUESTIONS: dict[str, tuple[str, ...]] = {
     "audit --min-racks 3": ("kafka-racks.sh", "audit", "--min-racks", "3"),
     "preflight --set min.insync.racks=2": ("kafka-racks.sh", "preflight", "--set", "min.insync.racks=2"),
     "ledger": ("kafka-racks.sh", "ledger"),
+    "autopilot --once --dry-run": ("kafka-racks.sh", "autopilot", "--once", "--dry-run"),
 }
+_POLICY = "{degrade: [{topics: ['.*'], after: 30s, restoreAfter: 5m}], leaders: [{topics: ['.*'], racks: [a, b]}]}"
 
 
 @dataclass(frozen=True)
@@ -56,6 +58,9 @@ class Answer:
 def command(cluster: KafkaCluster, question: str) -> list[str]:
     """The command line of a question; the controllers are not in the racks of brokers."""
     script, *arguments = QUESTIONS[question]
+    if "autopilot" in arguments:
+        (cluster.folder / "policy.yaml").write_text(_POLICY)
+        arguments += ["--policy", str(cluster.folder / "policy.yaml")]
     if script == "kafka-racks.sh":
         arguments += ["--controller-racks", ",".join(f"{node.id}=elsewhere" for node in cluster.plan.controllers)]
     return [cluster.distribution.script(script), *arguments, "--bootstrap-server", cluster.bootstrap]

@@ -20,7 +20,9 @@ _RECORDS = 3  # acknowledgements that show that a partition accepts writes
 class Writers:
     """One idempotent Java producer for each topic. Methods that take topics use all of them if none is named."""
 
-    def __init__(self, test: RackTest, kafka: KafkaRacks) -> None:
+    def __init__(self, test: RackTest, kafka: KafkaRacks, properties: dict[str, str] | None = None) -> None:
+        # A rebootstrap would drop the metadata while all brokers are down, and send() would time out without it.
+        self._properties = {"retry.backoff.ms": "500", "metadata.recovery.strategy": "none"} | (properties or {})
         self._test = test
         self._kafka = kafka
         self._partitions: dict[str, int] = {}
@@ -38,8 +40,7 @@ class Writers:
             rate=_RATE * len(assignment),
             delivery_timeout_ms=900_000,
             close_seconds=60,
-            # A rebootstrap would drop the metadata while all brokers are down, and send() would time out without it.
-            properties={"retry.backoff.ms": "500", "metadata.recovery.strategy": "none"},
+            properties=self._properties,
         )
 
     def wait_writable(self, *topics: str) -> None:

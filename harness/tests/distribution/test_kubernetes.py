@@ -59,6 +59,14 @@ def test_manifests_are_right_by_the_schemas(version: str) -> None:
         kubernetes_validate.validate(found, version, strict=True)
 
 
+def test_the_autopilot_manifest_fits_the_cluster() -> None:
+    found = yaml.safe_load((FOLDER.parent / "autopilot" / "kubernetes.yaml").read_text())
+    kubernetes_validate.validate(found, VERSIONS[0], strict=True)
+    (container,) = found["spec"]["template"]["spec"]["containers"]
+    assert container["image"] == named("StatefulSet")["kafka-a"]["spec"]["template"]["spec"]["containers"][0]["image"]
+    assert container["args"][-1].partition(":")[0] in named("Service")
+
+
 def test_a_misspelt_field_is_found() -> None:
     """Any field of the broker's set, but for names that are the user's own."""
     broker = named("StatefulSet")["kafka-a"]

@@ -25,7 +25,7 @@ final class ClientSettingsTest {
     }
 
     private static void assertRejected(String server, String file, String cause) {
-        String message = assertThrows(UsageException.class, () -> ClientSettings.connect(server, file, Map.of()))
+        String message = assertThrows(UsageException.class, () -> ClientSettings.connect(server, file))
             .getMessage();
         assertTrue(message.contains(cause), message);
     }

@@ -27,6 +27,7 @@ final class FakeDrainCluster implements Drain.Cluster {
     final Set<TopicPartition> reassigning = new HashSet<>();
     final Set<String> rejectedTopics = new HashSet<>();
     final Set<Integer> unelectable = new HashSet<>();
+    final Set<Integer> marked = new HashSet<>();
     int level = 2;
     int changesUntilInterrupt = Integer.MAX_VALUE;
     Runnable onPause = () -> { };
@@ -89,6 +90,11 @@ final class FakeDrainCluster implements Drain.Cluster {
         }
         partitions.compute(id.topic(),
             (__, now) -> new Partition(0, leader, replicas, now.isr(), List.of(), List.of()));
+    }
+
+    @Override
+    public void mark(Set<Integer> brokers, boolean isDrained) {
+        brokers.forEach(isDrained ? marked::add : marked::remove);
     }
 
     @Override

@@ -1,76 +1,51 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks;
 
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.QuorumInfo;
-import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.internals.KafkaFutureImpl;
 
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.mockito.ArgumentMatchers.any;
-import static org.mockito.Mockito.RETURNS_DEEP_STUBS;
-import static org.mockito.Mockito.mock;
-import static org.mockito.Mockito.when;
 
 final class QuorumWatchTest {
 
-    private final KafkaFutureImpl<String> broker = new KafkaFutureImpl<>();
-    private final KafkaFutureImpl<QuorumInfo> quorum = new KafkaFutureImpl<>();
-    private final CountDownLatch released = new CountDownLatch(1);
-    private final CountDownLatch probed = new CountDownLatch(1);
+    private static final Node ONE = new Node(1, "one", 9092);
+    private static final Node TWO = new Node(2, "two", 9092);
 
-    private QuorumWatch watch() {
-        Admin probe = mock(Admin.class, RETURNS_DEEP_STUBS);
-        when(probe.describeCluster().clusterId()).thenAnswer(call -> afterProbe(broker));
-        when(probe.describeMetadataQuorum(any()).quorumInfo()).thenReturn(quorum);
-        return new QuorumWatch(probe, () -> probe, 200);
-    }
+    private final AtomicInteger calls = new AtomicInteger();
 
-    private <T> KafkaFuture<T> afterProbe(KafkaFuture<T> future) {
-        probed.countDown();
-        return future;
-    }
-
-    @AfterEach
-    void endReading() {
-        released.countDown();
+    private static int hangAtOne(Node gateway) throws InterruptedException {
+        new CountDownLatch(gateway.equals(ONE) ? 1 : 0).await();
+        return gateway.id();
     }
 
     @Test
     void silentControllersEndTheReading() {
-        broker.complete("id");
-        assertThrows(NoQuorumException.class, () -> watch().run(() -> {
-            released.await();
-            return "view";
-        }));
+        assertThrows(NoQuorumException.class, () -> QuorumWatch.run(() -> {
+            if (calls.incrementAndGet() > 1) {
+                throw new NoQuorumException(List.of());
+            }
+            return ONE;
+        }, QuorumWatchTest::hangAtOne));
     }
 
     @Test
-    void controllerThatHasResignedIsNoQuorumEither() {
-        broker.complete("id");
-        quorum.completeExceptionally(new NotLeaderOrFollowerException());
-        assertThrows(NoQuorumException.class, () -> watch().run(() -> {
-            throw new ExecutionException(new NotLeaderOrFollowerException());
-        }));
+    void readingMovesToANewGateway() throws Exception {
+        assertEquals(2, QuorumWatch.run(() -> calls.incrementAndGet() > 1 ? TWO : ONE, QuorumWatchTest::hangAtOne));
     }
 
     @Test
     void readingIsRepeatedAfterAFailover() throws Exception {
-        broker.complete("id");
-        quorum.complete(null);
-        AtomicInteger attempts = new AtomicInteger();
-        assertEquals("view", watch().run(() -> {
-            if (attempts.incrementAndGet() == 1) {
+        assertEquals("view", QuorumWatch.run(() -> ONE, gateway -> {
+            if (calls.incrementAndGet() == 1) {
                 throw new ExecutionException(new NotLeaderOrFollowerException());
             }
             return "view";
@@ -78,11 +53,11 @@ final class QuorumWatchTest {
     }
 
     @Test
-    void silentBrokersAreNotBlamedOnTheControllers() {
-        assertThrows(TimeoutException.class, () -> watch().run(() -> {
-            probed.await();
-            Thread.sleep(400);
+    void timeoutIsNotRepeated() {
+        assertThrows(TimeoutException.class, () -> QuorumWatch.run(() -> ONE, gateway -> {
+            calls.incrementAndGet();
             throw new ExecutionException(new TimeoutException());
         }));
+        assertEquals(1, calls.get());
     }
 }

@@ -112,11 +112,21 @@ record AdminDrainCluster(Invocation call) implements Drain.Cluster {
     }
 
     @Override
+    public void mark(Set<Integer> brokers, boolean isDrained) throws InterruptedException {
+        try {
+            DrainMarks.set(call.admin(), brokers, isDrained);
+        } catch (ExecutionException e) { // A cluster without an autopilot does not need the marks.
+            System.err.println("Warning: An autopilot will not know of this change. Recording it needs ALTER_CONFIGS "
+                + "on the cluster, and failed: " + e.getCause().getMessage());
+        }
+    }
+
+    @Override
     public void pause() throws InterruptedException {
         Thread.sleep(PAUSE_MS);
     }
 
-    private static <T> List<List<T>> batches(List<T> all) {
+    static <T> List<List<T>> batches(List<T> all) {
         List<List<T>> batches = new ArrayList<>();
         for (int from = 0; from < all.size(); from += PARTITIONS_PER_REQUEST) {
             batches.add(all.subList(from, Math.min(all.size(), from + PARTITIONS_PER_REQUEST)));

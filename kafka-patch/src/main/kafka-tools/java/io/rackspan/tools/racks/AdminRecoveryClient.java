@@ -14,6 +14,7 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.errors.RetriableException;
 
 import io.rackspan.protocol.DescribedPartition;
+import io.rackspan.tools.racks.RecoveryClient.Snapshot;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -34,6 +35,7 @@ final class AdminRecoveryClient implements RecoveryClient {
     /** The controller limits the number of records that one request may write. */
     private static final int ELECTIONS_PER_REQUEST = 1_000;
 
+    private final Connection connection;
     private final Admin admin;
     private final List<String> topics;
     private final List<Integer> partitions;
@@ -42,14 +44,21 @@ final class AdminRecoveryClient implements RecoveryClient {
      * @param topics     the selected topics; empty for all
      * @param partitions the selected partitions of each topic; empty for all
      */
-    AdminRecoveryClient(Admin admin, List<String> topics, List<Integer> partitions) {
-        this.admin = admin;
+    AdminRecoveryClient(Connection connection, List<String> topics, List<Integer> partitions) {
+        this.connection = connection;
+        this.admin = connection.admin();
         this.topics = topics;
         this.partitions = partitions;
     }
 
     @Override
     public Snapshot read() throws ExecutionException, InterruptedException, UsageException {
+        boolean hasQuorum = true;
+        try {
+            connection.route();
+        } catch (NoQuorumException e) {
+            hasQuorum = false;
+        }
         Map<String, TopicDescription> described =
             new TreeMap<>(ClusterReader.present(admin.describeTopics(topicNames()).topicNameValues()));
         List<Integer> running = ClusterReader.ids(List.copyOf(admin.describeCluster().nodes().get()));
@@ -66,7 +75,7 @@ final class AdminRecoveryClient implements RecoveryClient {
                 }
             }
         }
-        return new Snapshot(leaders, leaderless, warning(running));
+        return new Snapshot(leaders, leaderless, hasQuorum ? warning(running) : quorumWarning("is not available"));
     }
 
     private static LeaderlessPartition leaderless(TopicPartition id, TopicPartitionInfo info, List<Integer> running) {
@@ -99,16 +108,19 @@ final class AdminRecoveryClient implements RecoveryClient {
             .filter(info -> partitions.isEmpty() || partitions.contains(info.partition())).toList();
     }
 
+    private static String quorumWarning(String problem) {
+        return "The controller quorum " + problem
+            + ". This report may be out of date, and no leader can be elected without an active controller.";
+    }
+
     private String warning(List<Integer> running) throws InterruptedException {
         QuorumInfo quorum;
         try {
             quorum = admin.describeMetadataQuorum(new DescribeMetadataQuorumOptions()
-                .timeoutMs(QuorumWatch.SILENCE_MS)).quorumInfo().get();
+                .timeoutMs(GatewaySearch.SILENCE_MS)).quorumInfo().get();
         } catch (ExecutionException e) {
-            String problem = e.getCause() instanceof RetriableException ? "is not available"
-                : "could not be described (" + e.getCause().getMessage() + ")";
-            return "The controller quorum " + problem
-                + ". This report may be out of date, and no leader can be elected without an active controller.";
+            return quorumWarning(e.getCause() instanceof RetriableException ? "is not available"
+                : "could not be described (" + e.getCause().getMessage() + ")");
         }
         try {
             ClusterReader.requireFresh(quorum, running);

@@ -108,6 +108,9 @@ final class AuditVerb implements Verb {
         List<Similar> similar = request.distinctRacks ? List.of() : SimilarRacks.in(view.racks());
         Result result = new Result(findings, similar, plan, left);
         Verdict answer = Verdict.of(left.isEmpty() && similar.isEmpty() && plan.postponed().isEmpty());
+        if (!view.elr()) { // Only then can brokers have their own min.insync.replicas.
+            answer = output.confirm(answer, List.of());
+        }
         if (output.isJson()) {
             Map<String, Object> document = Output.document("audit", answer);
             document.put("minRacks", request.minRacks);

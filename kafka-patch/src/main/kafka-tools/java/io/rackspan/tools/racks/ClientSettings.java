@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks;
 
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
 
@@ -15,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Properties;
 
 /** Creates the admin client from --bootstrap-server and --command-config. */
@@ -26,8 +24,8 @@ final class ClientSettings {
     private ClientSettings() {
     }
 
-    static Admin connect(Namespace options, Map<String, String> overrides) throws UsageException {
-        return connect(options.getString("bootstrap_server"), options.getString("command_config"), overrides);
+    static Connection connect(Namespace options) throws UsageException {
+        return connect(options.getString("bootstrap_server"), options.getString("command_config"));
     }
 
     /** The settings of a client that {@link #connect} has already accepted. */
@@ -39,12 +37,11 @@ final class ClientSettings {
     }
 
     /** Creates the client; the file is null without --command-config. Settings that it rejects are usage errors. */
-    static Admin connect(String bootstrapServers, String file, Map<String, String> overrides) throws UsageException {
+    static Connection connect(String bootstrapServers, String file) throws UsageException {
         Properties settings = file == null ? new Properties() : read(file);
         settings.setProperty(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers);
-        settings.putAll(overrides);
         try {
-            return Admin.create(settings);
+            return new Connection(new AdminClientConfig(settings));
         } catch (KafkaException e) {
             String cause = cause(e);
             if (cause.startsWith("No resolvable bootstrap urls")) { // DNS may be down, so this is not a usage error.

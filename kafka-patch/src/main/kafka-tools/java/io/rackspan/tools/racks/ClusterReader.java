@@ -25,22 +25,22 @@ import org.apache.kafka.common.errors.NetworkException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 
-import io.rackspan.prediction.ClusterView;
 import io.rackspan.common.Degrade;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.metadata.UnversionedCluster;
-import io.rackspan.protocol.DescribedPartition;
-import io.rackspan.protocol.Racks;
-import io.rackspan.tools.DescribedDegrade;
-import io.rackspan.tools.UnenforcedNotes;
+import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Broker;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.ClusterView.Voter;
+import io.rackspan.protocol.DescribedPartition;
+import io.rackspan.protocol.Racks;
+import io.rackspan.tools.DescribedDegrade;
+import io.rackspan.tools.UnenforcedNotes;
 
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,13 +51,11 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Reads a {@link ClusterView} through an admin client. What cannot be read ends it: nothing is guessed. */
+/** Reads a {@link ClusterView} through an admin client. Nothing is guessed. */
 final class ClusterReader {
 
     /** Voters fetch twice a second; one that has not for as long does not follow. */
@@ -66,29 +64,43 @@ final class ClusterReader {
     /** Brokers read metadata all the time; the controller fences one that has not for 9 s, by default. */
     private static final long BEHIND_MS = 10_000;
 
+    private static final long FIRST_FETCH_MS = 1_500;
+
     /** A response has all settings of each topic. */
     private static final int TOPICS_A_REQUEST = 500;
 
     /** The settings that a view has. */
     private static final Set<String> KEPT = Stream.concat(ClusterView.SETTINGS.stream(), StockSettings.UNKNOWN.stream()).collect(Collectors.toUnmodifiableSet());
 
-    private final Admin admin;
-    private final SortedSet<String> unenforced = new TreeSet<>();
+    /**
+     * @param unenforced the brokers' explanations of the values that they do not enforce
+     * @param nowMs      the time of the active controller
+     */
+    record Snapshot(ClusterView view, List<String> unenforced, Reach reach, Set<TopicPartition> reassigning,
+                    Config clusterDefaults, long nowMs) { }
 
-    ClusterReader(Admin admin) {
-        this.admin = admin;
+    private final Admin admin;
+    private final BrokerSettings brokerSettings;
+    private final boolean asksAllBrokers;
+
+    /** @param asksAllBrokers false to take the gateway's settings for those of all brokers, and wait for no other */
+    ClusterReader(Connection connection, boolean asksAllBrokers) {
+        this.admin = connection.admin();
+        this.brokerSettings = connection.brokerSettings();
+        this.asksAllBrokers = asksAllBrokers;
     }
 
-    ClusterView read() throws ExecutionException, InterruptedException {
+    Snapshot read(Node gateway) throws ExecutionException, InterruptedException {
         Map<String, FinalizedVersionRange> features = admin.describeFeatures().featureMetadata().get().finalizedFeatures();
         Map<TopicPartition, PartitionReassignment> moves = admin.listPartitionReassignments().reassignments().get();
         List<String> names = List.copyOf(admin.listTopics(new ListTopicsOptions().listInternal(true)).names().get());
-        Map<ConfigResource, KafkaFuture<Config>> requested = requestTopicConfigs(names); // answered while the partitions are read
+        Map<ConfigResource, KafkaFuture<Config>> requested = requestTopicConfigs(admin, names); // answered while the partitions are read
         Map<String, TopicDescription> described = present(
             admin.describeTopics(TopicCollection.ofTopicNames(names), new DescribeTopicsOptions()).topicNameValues());
         // Behind the partitions: of a broker that dies meanwhile they may say that it is in sync, and this that it is fenced
         SortedMap<Integer, Broker> brokers = new TreeMap<>();
-        for (Node node : admin.describeCluster(new DescribeClusterOptions().includeFencedBrokers(true)).nodes().get())
+        var nodes = admin.describeCluster(new DescribeClusterOptions().includeFencedBrokers(true)).nodes().get();
+        for (Node node : nodes)
             brokers.put(node.id(), new Broker(node.id(), Racks.of(node), node.isFenced()));
         Map<ConfigResource, Config> configs = present(requested);
         short level = level(features, RackspanVersion.FEATURE_NAME);
@@ -99,16 +111,23 @@ final class ClusterReader {
             if (config != null) // removed since
                 topics.put(name, new Topic(name, stored(config), partitions(topic, moves)));
         });
-        configs.values().forEach(config -> unenforced.addAll(UnenforcedNotes.of(config)));
-        Map<String, String> defaults = defaults(brokers);
+        List<Node> asked = nodes.stream().filter(node -> !node.isFenced())
+            .filter(node -> asksAllBrokers || node.id() == gateway.id())
+            .sorted(Comparator.comparing(Node::id)).toList();
+        BrokerSettings.Result own = brokerSettings.read(asked);
+        ConfigResource cluster = new ConfigResource(ConfigResource.Type.BROKER, "");
+        Config clusterDefaults = admin.describeConfigs(List.of(cluster)).all().get().get(cluster);
+        List<String> unenforced = Stream.concat(configs.values().stream(), own.configs().stream())
+            .flatMap(config -> UnenforcedNotes.of(config).stream()).distinct().sorted().toList();
+        Map<String, String> defaults = defaults(clusterDefaults, own.configs());
         if (UnversionedCluster.is(level, Stream.concat(Stream.of(defaults), topics.values().stream().map(Topic::own))))
             level = UnversionedCluster.LEVEL;
-        return new ClusterView(level, elr, brokers, defaults, topics, voters(brokers));
-    }
-
-    /** The brokers' explanations of the values that they do not enforce, as found by {@link #read}. */
-    List<String> unenforced() {
-        return List.copyOf(unenforced);
+        QuorumInfo quorum = admin.describeMetadataQuorum().quorumInfo().get();
+        Stream<Node> responding = asked.stream().filter(node -> !own.silent().contains(node));
+        awaitFresh(quorum, Stream.concat(Stream.of(gateway), responding).map(Node::id).distinct().toList());
+        return new Snapshot(new ClusterView(level, elr, brokers, defaults, topics, voters(quorum, brokers)), unenforced,
+            new Reach(ids(own.silent()), ids(own.cutOff())), moves.keySet(), clusterDefaults,
+            now(quorum).orElseThrow());
     }
 
     private static short level(Map<String, FinalizedVersionRange> features, String name) {
@@ -116,7 +135,7 @@ final class ClusterReader {
         return range == null ? 0 : range.maxVersionLevel();
     }
 
-    private Map<ConfigResource, KafkaFuture<Config>> requestTopicConfigs(List<String> names) {
+    static Map<ConfigResource, KafkaFuture<Config>> requestTopicConfigs(Admin admin, List<String> names) {
         Map<ConfigResource, KafkaFuture<Config>> requests = new HashMap<>();
         for (int from = 0; from < names.size(); from += TOPICS_A_REQUEST)
             requests.putAll(admin.describeConfigs(names.subList(from, Math.min(names.size(), from + TOPICS_A_REQUEST)).stream()
@@ -177,15 +196,12 @@ final class ClusterReader {
      * The values for topics without their own. Where a setting may differ between brokers the strictest of what they have counts: the
      * leader is not known before it is elected. Settings of this distribution count from the cluster default only.
      */
-    private Map<String, String> defaults(SortedMap<Integer, Broker> brokers) throws ExecutionException, InterruptedException {
-        ConfigResource cluster = new ConfigResource(ConfigResource.Type.BROKER, "");
-        Map<String, String> found = new HashMap<>(values(admin.describeConfigs(List.of(cluster)).all().get().get(cluster), ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG));
-        List<ConfigResource> alive = brokers.values().stream().filter(broker -> !broker.fenced())
-            .map(broker -> new ConfigResource(ConfigResource.Type.BROKER, String.valueOf(broker.id()))).toList();
-        int minReplicas = 1;
+    private static Map<String, String> defaults(Config cluster, List<Config> brokers) {
+        Map<String, String> found = new HashMap<>(values(cluster, ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG));
+        int minReplicas = !brokers.isEmpty() ? 1
+            : Integer.parseInt(found.getOrDefault(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, "1").trim());
         boolean unclean = Boolean.parseBoolean(found.get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG));
-        for (Config config : brokerConfigs(alive)) {
-            unenforced.addAll(UnenforcedNotes.of(config));
+        for (Config config : brokers) {
             minReplicas = Math.max(minReplicas, Integer.parseInt(config.get(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG).value().trim()));
             unclean |= Boolean.parseBoolean(config.get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG).value().trim());
         }
@@ -194,24 +210,29 @@ final class ClusterReader {
         return Map.copyOf(found);
     }
 
-    /** A broker that has just died never responds. The reading is given up when it is fenced, instead of timing out. */
-    private Collection<Config> brokerConfigs(List<ConfigResource> brokers) throws ExecutionException, InterruptedException {
-        KafkaFuture<Map<ConfigResource, Config>> response = admin.describeConfigs(brokers).all();
-        while (true) {
-            try {
-                return response.get(1, TimeUnit.SECONDS).values();
-            } catch (TimeoutException e) {
-                List<String> running = admin.describeCluster().nodes().get().stream().map(Node::idString).toList();
-                if (!brokers.stream().allMatch(broker -> running.contains(broker.name())))
-                    throw new NetworkException("A broker went down while the cluster was being read. Run the command again");
-            }
+    /** A new controller knows nothing about a broker until its first fetch, so that gets a moment. */
+    private void awaitFresh(QuorumInfo quorum, List<Integer> brokers) throws ExecutionException, InterruptedException {
+        try {
+            requireFresh(quorum, brokers);
+        } catch (KafkaException e) {
+            Thread.sleep(FIRST_FETCH_MS);
+            requireFresh(admin.describeMetadataQuorum().quorumInfo().get(), brokers);
+            throw new NetworkException("A broker caught up while the cluster was being read. Run the command again");
         }
     }
 
-    private List<Voter> voters(SortedMap<Integer, Broker> brokers) throws ExecutionException, InterruptedException {
-        QuorumInfo quorum = admin.describeMetadataQuorum().quorumInfo().get();
-        OptionalLong now = timestamp(quorum.voters(), quorum.leaderId(), ReplicaState::lastCaughtUpTimestamp);
-        requireFresh(quorum, brokers.values().stream().filter(broker -> !broker.fenced()).map(Broker::id).toList());
+    private static OptionalLong now(QuorumInfo quorum) {
+        return timestamp(quorum.voters(), quorum.leaderId(), ReplicaState::lastCaughtUpTimestamp);
+    }
+
+    /** True if the node has fetched metadata from the active controller within this time. */
+    static boolean hasFetched(QuorumInfo quorum, int id, long ms) {
+        List<ReplicaState> nodes = Stream.concat(quorum.voters().stream(), quorum.observers().stream()).toList();
+        return isWithin(ms, now(quorum), timestamp(nodes, id, ReplicaState::lastFetchTimestamp));
+    }
+
+    private static List<Voter> voters(QuorumInfo quorum, SortedMap<Integer, Broker> brokers) {
+        OptionalLong now = now(quorum);
         List<Voter> found = new ArrayList<>();
         for (ReplicaState voter : quorum.voters()) {
             Broker combined = brokers.get(voter.replicaId());
@@ -233,7 +254,7 @@ final class ClusterReader {
     /** Requires that these brokers have the newest metadata, according to the quorum. */
     static void requireFresh(QuorumInfo quorum, List<Integer> brokers) {
         List<ReplicaState> nodes = Stream.concat(quorum.voters().stream(), quorum.observers().stream()).toList();
-        requireFresh(timestamp(quorum.voters(), quorum.leaderId(), ReplicaState::lastCaughtUpTimestamp),
+        requireFresh(now(quorum),
             brokers.stream().collect(Collectors.toMap(id -> id, id -> timestamp(nodes, id, ReplicaState::lastCaughtUpTimestamp))));
     }
 

@@ -69,7 +69,7 @@ record DegradeChange(ClusterView view, List<Topic> topics, Map<String, String> r
             refusals, answer);
     }
 
-    private static Map<ConfigResource, KafkaFuture<Void>> send(Invocation call, Map<String, String> requests) {
+    static Map<ConfigResource, KafkaFuture<Void>> send(Invocation call, Map<String, String> requests) {
         List<String> names = List.copyOf(requests.keySet());
         Map<ConfigResource, KafkaFuture<Void>> responses = new HashMap<>();
         for (int from = 0; from < names.size(); from += TOPICS_PER_REQUEST) {

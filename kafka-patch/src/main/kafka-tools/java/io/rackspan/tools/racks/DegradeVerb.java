@@ -48,6 +48,9 @@ final class DegradeVerb implements Verb {
             if (!options.getString("reason").matches("\\P{Cntrl}{1,200}")) {
                 throw new UsageException("--reason must be one line of 1 to 200 characters.");
             }
+            if (options.getString("reason").startsWith(DegradePlan.MARK)) {
+                System.err.println("Warning: An autopilot takes a degrade with this reason for its own.");
+            }
             return new Request(names, racks, replicas, Periods.normalize(options.getString("for")),
                 options.getString("reason"));
         }
@@ -121,6 +124,9 @@ final class DegradeVerb implements Verb {
         List<Impact> impacts = change.changed().stream().map(topic -> Impact.now(view, topic)).toList();
         long rejecting = Impact.count(impacts, prediction -> prediction.refusal() != null);
         Verdict answer = change.answer().and(Verdict.of(rejecting == 0));
+        if (change.topics().isEmpty() && output.reach().splitsAnIsr(view.topics().values())) {
+            answer = output.confirm(answer, List.of());
+        }
         if (output.isJson()) {
             output.json(document(change, answer));
             return answer.exitCode();
@@ -128,7 +134,7 @@ final class DegradeVerb implements Verb {
         long leaderless = Impact.count(impacts, prediction -> prediction.leader() < 0);
         Report report = new Report(output, verdict(change, rejecting, leaderless));
         if (!change.topics().isEmpty()) {
-            new Outage(view, change.topics()).sentences().forEach(report::cause);
+            new Outage(view, change.topics(), output.reach()).sentences().forEach(report::cause);
         }
         change.addRefusals(report);
         Impact.problems(impacts).forEach(impact -> report.finding(impact.describe(), impact.topic().name()));
@@ -136,6 +142,9 @@ final class DegradeVerb implements Verb {
             .forEach(topic -> report.finding(describe(view, topic), topic.name()));
         if (!impacts.isEmpty()) {
             report.note("Records written during the degrade have only the lowered guarantee.");
+            if (new Outage(view, change.changed(), output.reach()).areSitesApart()) {
+                report.note("Both sites lead partitions, so the loss of either one now loses records.");
+            }
         }
         if (leaderless > 0) {
             report.next("A degrade elects no leaders. Find out what the controller is waiting for:",

@@ -39,12 +39,22 @@ final class Drain {
         /** Elects the preferred leaders and returns the partitions for which that failed. */
         Set<TopicPartition> elect(Set<TopicPartition> partitions) throws ExecutionException, InterruptedException;
 
+        /** Records in the cluster that these brokers are drained, or no longer are. */
+        void mark(Set<Integer> brokers, boolean isDrained) throws InterruptedException;
+
         /** Gives brokers time to apply a change. */
         void pause() throws InterruptedException;
     }
 
     /** The partitions that have their new order, and the controller's reason for each rejection. */
-    record Reordering(Set<TopicPartition> applied, Map<TopicPartition, String> rejected) { }
+    record Reordering(Set<TopicPartition> applied, Map<TopicPartition, String> rejected) {
+
+        /** The steps that are ready for their election. Without its new order, it would choose the old leader. */
+        List<Step> electable(List<Step> steps) {
+            return steps.stream().filter(step -> step.elect() && (!step.reorders() || applied.contains(step.id())))
+                .toList();
+        }
+    }
 
     record Blocked(String topic, int partition, int leader, Blocker reason, String text) { }
 
@@ -86,6 +96,9 @@ final class Drain {
     Result run(Path file, long waitMs) throws ExecutionException, InterruptedException, UsageException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
         state.write(file);
+        if (!undo) {
+            cluster.mark(named, true);
+        }
         int attempts = 0;
         while (true) {
             ClusterView view = cluster.read();
@@ -95,6 +108,9 @@ final class Drain {
             if (!actions.isEmpty() && (attempts++ < ATTEMPTS || mayWait)) {
                 act(actions, file);
             } else if (!mayWait || steps.stream().noneMatch(step -> step.blocker().isTemporary)) {
+                if (undo) {
+                    cluster.mark(named.isEmpty() ? view.brokers().keySet() : named, false);
+                }
                 return finish(view, steps, file);
             }
             cluster.pause();
@@ -111,9 +127,7 @@ final class Drain {
         Reordering result = cluster.reorder(orders);
         reordered.addAll(result.applied);
         result.rejected.forEach(plan::rejected);
-        // Without its new order, an election would choose the old preferred leader.
-        List<Step> elections = steps.stream()
-            .filter(step -> step.elect() && (!step.reorders() || result.applied.contains(step.id()))).toList();
+        List<Step> elections = result.electable(steps);
         Set<TopicPartition> failed = cluster.elect(new HashSet<>(elections.stream().map(Step::id).toList()));
         for (Step step : elections) {
             moved.put(step.id(), moved(step));

@@ -3,6 +3,7 @@ package io.rackspan.tools.racks;
 
 import org.apache.kafka.common.TopicPartition;
 
+import io.rackspan.common.RackspanVersion;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
@@ -141,7 +142,8 @@ final class DrainPlan {
             .sorted(Comparator.comparing(this::isDrained)).toList();
         List<Integer> wanted = Stream.concat(Stream.of(first), rest.stream()).toList();
         boolean mustMove = restores ? partition.leader() != first : isDrained(partition.leader());
-        boolean elect = mustMove && isInSync(view, partition, first);
+        boolean elect = mustMove
+            && (isInSync(view, partition, first) || !restores && mayCrossCut(view, partition, first));
         Blocker blocker = restores ? Blocker.PREFERRED_NOT_IN_SYNC : Blocker.NO_REPLICA_IN_SYNC;
         return new Step(id, partition.leader(), current, wanted, elect, mustMove && !elect ? blocker : null);
     }
@@ -170,6 +172,7 @@ final class DrainPlan {
         int earlier = successors.getOrDefault(id, preferred);
         int chosen = partition.replicas().stream().filter(replica -> !isDrained(replica))
             .min(Comparator.comparing((Integer replica) -> !isInSync(view, partition, replica))
+                .thenComparing(replica -> !mayCrossCut(view, partition, replica))
                 // A member of the electable set needs no hand-over, so it is the safe choice after a failure.
                 .thenComparing(replica -> Collections.frequency(failed, replica))
                 .thenComparing(replica -> !failed.isEmpty() && !partition.electable().mayLead(replica))
@@ -181,6 +184,14 @@ final class DrainPlan {
 
     private boolean isDrained(int broker) {
         return state.drained().contains(broker);
+    }
+
+    /** True for a complete replica outside the ISR, which the controller elects if the link to its site is cut. */
+    private static boolean mayCrossCut(ClusterView view, Partition partition, int replica) {
+        return RackspanVersion.hasEarlyFailover(view.level()) && view.span(partition.replicas()) == 2
+            && view.isAlive(replica) && !view.racksOf(partition.isr()).contains(view.rackOf(replica))
+            && (partition.electable().isEmpty() ? partition.elr().contains(replica)
+                : partition.electable().mayLead(replica));
     }
 
     private static boolean isInSync(ClusterView view, Partition partition, int replica) {

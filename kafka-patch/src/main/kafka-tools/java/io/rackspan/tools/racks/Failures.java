@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks;
 
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.TimeoutException;
 
+import io.rackspan.protocol.Racks;
+
+import java.util.List;
 import java.util.concurrent.ExecutionException;
 
 /** Explains why a verb could not determine its result. */
@@ -33,11 +37,20 @@ final class Failures {
         return message;
     }
 
-    static Report noQuorum(Output output) {
-        return new Report(output, "The controller quorum is not available, so the state of the cluster is unknown.")
-            .cause("Brokers respond, but no controller has for " + QuorumWatch.SILENCE_MS / 1000 + " s. A majority of "
-                + "the controllers is down, or the brokers cannot reach it.")
-            .note("Until the quorum is back, no leader is elected, no ISR changes, and no topic can be degraded.")
-            .next("Start or reconnect the controllers with their existing data, then run:", output.command("status"));
+    /** @param silent the brokers that did not respond */
+    static Report noQuorum(Output output, List<Node> silent) {
+        Report report =
+            new Report(output, "The controller quorum is not available, so the state of the cluster is unknown.")
+                .cause("Brokers respond, but no controller has for " + GatewaySearch.SILENCE_MS / 1000 + " s. A "
+                    + "majority of the controllers is down, or the brokers cannot reach it.")
+                .note("Without the quorum, no leader is elected, no ISR changes, and no topic can be degraded.");
+        if (!silent.isEmpty()) {
+            String racks = Outage.racks(silent.stream().map(Racks::of).distinct().sorted().toList());
+            report.cause("This host gets no response from " + Outage.nodes("broker", ClusterReader.ids(silent)) + " in "
+                + racks + ".");
+            report.next("If only a link is cut, the cluster may continue in " + racks + ". Run this command there.");
+        }
+        return report.next("Start or reconnect the controllers with their existing data, then run:",
+            output.command("status"));
     }
 }

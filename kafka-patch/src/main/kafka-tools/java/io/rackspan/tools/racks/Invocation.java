@@ -2,7 +2,7 @@
 package io.rackspan.tools.racks;
 
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AdminClientConfig;
+import org.apache.kafka.common.errors.TimeoutException;
 
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Topic;
@@ -14,14 +14,13 @@ import net.sourceforge.argparse4j.inf.Namespace;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /** One run of a verb: its connection to the cluster, its parsed options and its output. */
-record Invocation(Admin admin, Namespace options, Output output) {
+record Invocation(Connection connection, Namespace options, Output output) {
 
     /** The time that brokers get to apply a change of metadata. */
     static final long APPLIED_MS = 10_000;
@@ -31,6 +30,10 @@ record Invocation(Admin admin, Namespace options, Output output) {
     /** Reads something from the cluster. */
     interface Reading<T> {
         T read() throws ExecutionException, InterruptedException, UsageException;
+    }
+
+    Admin admin() {
+        return connection.admin();
     }
 
     /** Adds the option that {@link #selectedTopics} reads. */
@@ -58,17 +61,18 @@ record Invocation(Admin admin, Namespace options, Output output) {
 
     /** Reads the current state of the cluster, with the racks given by --controller-racks. */
     ClusterView read() throws ExecutionException, InterruptedException, UsageException {
-        return read(new ClusterReader(admin));
+        return located(snapshot().view());
     }
 
-    /** As {@link #read()}, with a reader that the caller can ask for more afterwards. */
-    ClusterView read(ClusterReader reader) throws ExecutionException, InterruptedException, UsageException {
-        // Both are set, because the client rejects a request timeout above a shorter API timeout of the user.
-        Map<String, String> impatient = Map.of(
-            AdminClientConfig.REQUEST_TIMEOUT_MS_CONFIG, String.valueOf(QuorumWatch.REQUEST_MS),
-            AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG, String.valueOf(QuorumWatch.SILENCE_MS));
-        ClusterView view = new QuorumWatch(admin, () -> ClientSettings.connect(options, impatient),
-            QuorumWatch.SILENCE_MS).run(reader::read);
+    /** Reads the cluster, and tells the output which brokers did not respond. */
+    ClusterReader.Snapshot snapshot() throws ExecutionException, InterruptedException {
+        ClusterReader.Snapshot snapshot = QuorumWatch.run(connection::route, new ClusterReader(connection, true)::read);
+        output.reached(snapshot.reach());
+        return snapshot;
+    }
+
+    /** Adds the racks given by --controller-racks. */
+    ClusterView located(ClusterView view) throws UsageException {
         return RackNames.withControllerRacks(view, list("controller_racks"));
     }
 
@@ -82,7 +86,7 @@ record Invocation(Admin admin, Namespace options, Output output) {
                 if (expected.test(now) || System.nanoTime() - deadline >= 0) {
                     return now;
                 }
-            } catch (NoQuorumException e) { // A controller may be restarting.
+            } catch (NoQuorumException | TimeoutException e) { // A node may be restarting.
                 if (System.nanoTime() - deadline >= 0) {
                     throw e;
                 }

@@ -2,13 +2,24 @@
 package io.rackspan.tools.racks;
 
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Node;
+
+import java.util.List;
 
 /** Brokers respond, but no active controller does. */
 final class NoQuorumException extends KafkaException {
 
     private static final long serialVersionUID = 1L;
 
-    NoQuorumException() {
+    private final transient List<Node> silent;
+
+    NoQuorumException(List<Node> silent) {
         super("The controller quorum is not available");
+        this.silent = silent;
+    }
+
+    /** The brokers that did not respond either. */
+    List<Node> silent() {
+        return silent;
     }
 }

@@ -19,6 +19,7 @@ import io.rackspan.prediction.ClusterView;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 
@@ -77,10 +78,11 @@ final class NodeWarnings {
     private static List<BadDirectory> read(Invocation call, Collection<Node> brokers)
             throws IOException, UsageException {
         IOException failure = new IOException("No broker is running");
+        Comparator<Node> gatewayFirst = Comparator.comparing(node -> node.id() != call.connection().gateway().id());
         ChannelBuilder channels =
             ClientUtils.createChannelBuilder(ClientSettings.config(call.options()), Time.SYSTEM, new LogContext());
         try (BlockingClient client = new BlockingClient(channels, TIMEOUT_MS)) {
-            for (Node broker : brokers.stream().limit(BROKERS_ASKED).toList()) {
+            for (Node broker : brokers.stream().sorted(gatewayFirst).limit(BROKERS_ASKED).toList()) {
                 try {
                     return BadDirectory.in(client.send(InetSocketAddress.createUnresolved(broker.host(), broker.port()),
                         new ListPartitionReassignmentsRequest.Builder(

@@ -69,7 +69,8 @@ final class OkToStopVerb implements Verb {
             throw new UsageException("--wait must be 0 or more seconds, but is " + wait + ".");
         }
         Check check = Invocation.await(TimeUnit.SECONDS.toMillis(wait), () -> check(call.read(), request),
-            now -> now.obstacles.isEmpty() || !mayWait(now.obstacles));
+            now -> now.obstacles.isEmpty() ? now.loss.brokers().containsAll(call.output().reach().silent())
+                : !mayWait(now.obstacles));
         return print(request, check, call.output());
     }
 
@@ -100,7 +101,7 @@ final class OkToStopVerb implements Verb {
     }
 
     static int print(Request request, Check check, Output output) {
-        Verdict answer = StopCheck.verdict(check.obstacles);
+        Verdict answer = output.confirm(StopCheck.verdict(check.obstacles), check.loss.brokers());
         if (output.isJson()) {
             Map<String, Object> document = Output.document("ok-to-stop", answer);
             document.put("racks", check.loss.racks());

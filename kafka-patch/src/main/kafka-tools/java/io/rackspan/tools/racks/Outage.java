@@ -21,12 +21,14 @@ final class Outage {
 
     private final ClusterView view;
     private final Collection<Topic> topics;
+    private final Reach reach;
     private final List<String> racksDown;
     private final SortedSet<Integer> otherBrokersDown = new TreeSet<>();
     private final SortedSet<Integer> lagging = new TreeSet<>();
 
     /** Only replicas of these topics count as lagging. */
-    Outage(ClusterView view, Collection<Topic> topics) {
+    Outage(ClusterView view, Collection<Topic> topics, Reach reach) {
+        this.reach = reach;
         this.view = view;
         this.topics = topics;
         racksDown = view.racks().stream()
@@ -47,6 +49,26 @@ final class Outage {
         }
     }
 
+    /** The racks whose running brokers the controller hears, but this host does not reach. */
+    List<String> cutOffRacks() {
+        return view.racksOf(reach.cutOff()).stream().filter(rack -> view.brokersIn(List.of(rack)).stream()
+            .filter(view::isAlive).allMatch(reach.cutOff()::contains)).toList();
+    }
+
+    /** True if one of two sites is fenced, which is also the result of a cut link to the active controller. */
+    boolean isSiteDown() {
+        return view.racks().size() == 2 && racksDown.size() == 1;
+    }
+
+    /** True if the leaders of each of two sites have dropped running replicas of the other. */
+    boolean areSitesApart() {
+        return view.racks().size() == 2 && topics.stream().flatMap(topic -> topic.partitions().stream())
+            .filter(partition -> partition.leader() >= 0 && partition.adding().isEmpty())
+            .filter(partition -> view.span(partition.isr()) == 1
+                && view.span(partition.replicas().stream().filter(view::isAlive).toList()) == 2)
+            .map(partition -> view.rackOf(partition.leader())).distinct().count() == 2;
+    }
+
     /** At most four sentences; none if everything is running and in sync. */
     List<String> sentences() {
         List<String> sentences = new ArrayList<>();
@@ -57,7 +79,13 @@ final class Outage {
         if (!otherBrokersDown.isEmpty()) {
             sentences.add(located(otherBrokersDown) + isOrAre(otherBrokersDown) + "down.");
         }
-        if (!lagging.isEmpty()) {
+        List<String> cutOff = cutOffRacks();
+        if (!cutOff.isEmpty()) {
+            sentences.add("The link from here to " + racks(cutOff) + " is cut. The brokers there are running.");
+        } else if (areSitesApart()) {
+            sentences.add("The link between " + racks(view.racks()) + " seems to be cut: both are running, but not in "
+                + "sync with each other.");
+        } else if (!lagging.isEmpty()) {
             sentences.add(located(lagging) + isOrAre(lagging) + "running, but not in sync.");
         }
         List<Integer> controllers = view.voters().stream().filter(voter -> !voter.alive()).map(Voter::id).toList();
@@ -77,11 +105,13 @@ final class Outage {
         }).toList();
     }
 
-    /** A short text that is valid as the reason of a degrade. */
-    String reason() {
+    /** A short text with this prefix that is valid as the reason of a degrade. */
+    String reason(String prefix) {
         String reason = !racksDown.isEmpty() ? racks(racksDown) + isOrAre(racksDown) + "down"
+            : !cutOffRacks().isEmpty() ? "the link to " + racks(cutOffRacks()) + " is cut"
             : !otherBrokersDown.isEmpty() ? nodes("broker", otherBrokersDown) + isOrAre(otherBrokersDown) + "down" : "";
-        return reason.matches("\\P{Cntrl}{1," + MAX_REASON + "}") ? reason : "replicas are not in sync";
+        boolean isValid = reason.matches("\\P{Cntrl}{1," + (MAX_REASON - prefix.length()) + "}");
+        return prefix + (isValid ? reason : "replicas are not in sync");
     }
 
     private String located(Collection<Integer> brokers) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks;
 
+import io.rackspan.prediction.Verdict;
+
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
-
-import io.rackspan.prediction.Verdict;
 
 import net.sourceforge.argparse4j.inf.Namespace;
 
@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,6 +39,8 @@ final class Output {
     private final boolean verbose;
     private final List<String> connection;
     private final List<String> controllerRacks;
+    private Reach reach = Reach.ALL;
+    private boolean isWithheld;
 
     Output(PrintStream stream, boolean json) {
         this(stream, json, false, List.of(), List.of());
@@ -71,6 +74,28 @@ final class Output {
 
     List<Warning> warnings() {
         return List.copyOf(warnings);
+    }
+
+    void reached(Reach latest) {
+        reach = latest;
+    }
+
+    Reach reach() {
+        return reach;
+    }
+
+    /**
+     * Turns a yes into unknown if it counts on a broker that did not respond. The report then omits its verdict.
+     *
+     * @param unneeded the brokers on which the answer does not count
+     */
+    Verdict confirm(Verdict answer, Collection<Integer> unneeded) {
+        isWithheld = answer == Verdict.YES && !unneeded.containsAll(reach.silent());
+        return isWithheld ? Verdict.UNKNOWN : answer;
+    }
+
+    boolean isWithheld() {
+        return isWithheld;
     }
 
     /** True if a disk stalls writes that the metadata shows as possible. */
@@ -126,13 +151,21 @@ final class Output {
         return document;
     }
 
-    void json(Object document) {
+    void json(Map<String, Object> document) {
+        if (!reach.silent().isEmpty()) {
+            document.put("unreachableBrokers", reach.silent());
+        }
         try {
             MAPPER.writeValue(stream, document);
         } catch (IOException e) { // A PrintStream throws none
             throw new UncheckedIOException(e);
         }
         stream.println();
+    }
+
+    /** Prints a document on one line, as an entry of a log. */
+    void jsonLine(Map<String, Object> document) {
+        line(MAPPER.valueToTree(document).toString());
     }
 
     /** Writes a document to a file, which is there complete or not at all. */

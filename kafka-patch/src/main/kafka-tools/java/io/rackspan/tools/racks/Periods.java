@@ -22,7 +22,7 @@ final class Periods {
     }
 
     static String normalize(String text) throws UsageException {
-        long seconds = seconds(text.trim().toLowerCase(Locale.ROOT));
+        long seconds = seconds(text);
         if (seconds < 1) {
             throw new UsageException("--for '" + text + "' is not a period of at least one second. "
                 + "Examples: 90m, 1h30m, 2d, PT2H.");
@@ -33,7 +33,8 @@ final class Periods {
     }
 
     /** The whole seconds of a period; 0 if it is malformed. */
-    private static long seconds(String text) {
+    static long seconds(String period) {
+        String text = period.trim().toLowerCase(Locale.ROOT);
         if (text.startsWith("p")) {
             try {
                 return Duration.parse(text).toSeconds();

@@ -180,7 +180,8 @@ final class PreflightReport {
         return report.details(List.of("TOPIC", "PARTITIONS", "REJECTING-NOW", "REJECTING-MORE", "REASON"), rows);
     }
 
-    private int print(Verdict answer, Report report) {
+    private int print(Verdict predicted, Report report) {
+        Verdict answer = output.confirm(predicted, List.of());
         if (output.isJson()) {
             Map<String, Object> document = Output.document("preflight", answer);
             document.putAll(fields);

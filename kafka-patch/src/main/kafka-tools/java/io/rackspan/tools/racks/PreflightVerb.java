@@ -2,6 +2,7 @@
 package io.rackspan.tools.racks;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
 import io.rackspan.prediction.ClusterView;
@@ -89,7 +90,16 @@ final class PreflightVerb implements Verb {
             return report.printSettings();
         }
         LevelCheck check = check(call.admin(), level.shortValue());
-        return toStock ? report.printToStock(check, StockSettings.read(call.admin(), view)) : report.printLevel(check);
+        return toStock ? report.printToStock(check, stockSettings(call, view)) : report.printLevel(check);
+    }
+
+    private static StockSettings stockSettings(Invocation call, ClusterView view)
+            throws ExecutionException, InterruptedException {
+        Reach reach = call.output().reach();
+        if (!reach.silent().isEmpty()) {
+            throw new KafkaException(reach.describe() + " A rollback needs the settings of every running broker");
+        }
+        return StockSettings.read(call.admin(), view);
     }
 
     private static LevelCheck check(Admin admin, short level) throws ExecutionException, InterruptedException {
@@ -108,7 +118,7 @@ final class PreflightVerb implements Verb {
     }
 
     private static int rollBack(Invocation call) throws ExecutionException, InterruptedException, UsageException {
-        Invocation.Reading<StockSettings> reading = () -> StockSettings.read(call.admin(), call.read());
+        Invocation.Reading<StockSettings> reading = () -> stockSettings(call, call.read());
         StockSettings before = reading.read();
         StockRollback.Outcome outcome =
             new StockRollback(new AdminCluster(call.admin()), EMPTIED_MS, System.err::println).run(before.set());

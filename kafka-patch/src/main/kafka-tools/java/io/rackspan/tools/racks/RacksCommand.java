@@ -2,7 +2,6 @@
 package io.rackspan.tools.racks;
 
 import org.apache.kafka.clients.NetworkClient;
-import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.server.logger.LoggingController;
 
@@ -22,9 +21,7 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.ExecutionException;
 
 /** The entry point of kafka-racks.sh: parses the shared options, runs a {@link Verb} and reports errors. */
@@ -40,6 +37,8 @@ public final class RacksCommand {
         new WhatIfVerb(),
         new OkToStopVerb(),
         new DrainVerb(),
+        new AutopilotVerb(),
+        new ReplaceRackVerb(),
         new AuditVerb(),
         new PreflightVerb(),
         new DegradeVerb(),
@@ -89,15 +88,12 @@ public final class RacksCommand {
         if (!options.getBoolean("verbose") && !LoggerFactory.getLogger(NetworkClient.class).isInfoEnabled()) {
             LoggingController.logLevel(NetworkClient.class.getName(), "ERROR");
         }
-        Admin admin = ClientSettings.connect(options, Map.of());
         Output output = Output.of(System.out, options);
-        try {
-            return verb.run(new Invocation(admin, options, output));
+        try (Connection connection = ClientSettings.connect(options)) {
+            return verb.run(new Invocation(connection, options, output));
         } catch (NoQuorumException e) {
-            Failures.noQuorum(output.isJson() ? Output.of(System.err, options) : output).print();
+            Failures.noQuorum(output.isJson() ? Output.of(System.err, options) : output, e.silent()).print();
             return UNKNOWN;
-        } finally {
-            admin.close(Duration.ZERO); // Requests that are still unanswered must not delay the exit.
         }
     }
 

@@ -53,7 +53,8 @@ final class RecoverVerb {
         @Override
         public int run(Invocation call) throws ExecutionException, InterruptedException, UsageException {
             RecoverOptions options = RecoverOptions.of(call.options());
-            RecoveryClient client = new AdminRecoveryClient(call.admin(), options.topics(), options.partitions());
+            RecoveryClient client =
+                new AdminRecoveryClient(call.connection(), options.topics(), options.partitions());
             return new RecoverVerb(client, options).run(call.output());
         }
     }

@@ -35,6 +35,9 @@ final class Report {
     Report(Output output, String verdict) {
         this.output = output;
         this.verdict = verdict;
+        if (!output.reach().silent().isEmpty()) {
+            causes.add("Warning: " + output.reach().describe());
+        }
         List<Output.Warning> warnings = output.warnings();
         int shown = output.isVerbose() ? warnings.size() : Math.min(NAMES_SHOWN, warnings.size());
         warnings.subList(0, shown).forEach(warning -> causes.add("Warning: " + warning.text()));
@@ -94,6 +97,13 @@ final class Report {
     }
 
     void print() {
+        if (output.isWithheld()) {
+            output.line("The result is unknown, because it depends on brokers that do not respond.");
+            causes.forEach(output::line);
+            section(List.of("Next: The metadata shows no problem, but a cut link appears there only after a write has "
+                + "waited for replica.lag.time.max.ms. Check the network, and run this command again."));
+            return;
+        }
         output.line(verdict);
         causes.forEach(output::line);
         int others = 1 + causes.size() + sectionSize(notes) + sectionSize(steps);

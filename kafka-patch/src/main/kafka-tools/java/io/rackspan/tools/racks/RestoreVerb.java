@@ -63,7 +63,7 @@ final class RestoreVerb implements Verb {
         List<Impact> problems = Impact.problems(restored);
         Report report = new Report(output, verdict(change, restored));
         if (!problems.isEmpty()) {
-            new Outage(view, change.topics()).sentences().forEach(report::cause);
+            new Outage(view, change.topics(), output.reach()).sentences().forEach(report::cause);
         }
         change.addRefusals(report);
         problems.forEach(impact -> report.finding(impact.describe(), impact.topic().name()));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks;
 
+import io.rackspan.common.RackspanVersion;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
@@ -30,7 +31,7 @@ final class StatusReport {
         this.impacts = impacts;
         this.topics = impacts.stream().map(Impact::topic).toList();
         this.degraded = topics.stream().filter(topic -> DegradeVerb.of(topic) != null).toList();
-        this.outage = new Outage(view, topics);
+        this.outage = new Outage(view, topics, output.reach());
         this.output = output;
     }
 
@@ -115,6 +116,9 @@ final class StatusReport {
     }
 
     private void addNotes(Report report, RackFailures tolerated) {
+        if (outage.isSiteDown()) {
+            report.note("A site also counts as down while it is cut off from the active controller.");
+        }
         report.note("Cluster: " + Report.count(view.brokers().size(), "broker") + " in " + Outage.racks(view.racks())
             + "; rackspan.version " + view.level() + "; eligible leader replicas " + (view.elr() ? "on." : "off."));
         report.note("Racks that can fail now: " + Math.max(0, tolerated.availability())
@@ -124,6 +128,15 @@ final class StatusReport {
                 + "first number. Use --controller-racks.");
         } else if (RackFailures.ofQuorum(view) == 0) {
             report.note("The controller quorum does not survive every further rack failure.");
+        }
+    }
+
+    /** The site to drain is the one that this host does not reach, or else either. */
+    private void addDrainStep(Report report) {
+        if (outage.areSitesApart() && RackspanVersion.hasEarlyFailover(view.level())) {
+            report.next("Before a degrade, move the leaders to one site, or both will hold the only copy of records:",
+                output.command("drain", "--rack", outage.cutOffRacks().stream().findFirst().orElse(view.racks().last()),
+                    "--wait", "60"));
         }
     }
 
@@ -146,8 +159,9 @@ final class StatusReport {
             if (view.level() == 0) {
                 report.next("Bring the replicas back, or lower min.insync.replicas with kafka-configs.sh.");
             } else {
+                addDrainStep(report);
                 report.next("Writes resume when the replicas are back in sync. To accept them now with a lower "
-                    + "guarantee, run:", need.command(output, byName, SUGGESTED_PERIOD, outage.reason()));
+                    + "guarantee, run:", need.command(output, byName, SUGGESTED_PERIOD, outage.reason("")));
             }
         } else if (!degraded.isEmpty()) {
             report.next(need.topics().isEmpty() ? "Enough replicas are in sync again. End the degrade:"

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks;
 
-import org.apache.kafka.common.errors.TimeoutException;
-
 import io.rackspan.prediction.ClusterView;
-import io.rackspan.prediction.Loss;
-import io.rackspan.prediction.Predictor;
-import io.rackspan.prediction.Prediction;
-import io.rackspan.prediction.Quorum;
-import io.rackspan.prediction.RackFailures;
-import io.rackspan.prediction.Verdict;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Settings;
 import io.rackspan.prediction.ClusterView.Topic;
+import io.rackspan.prediction.Loss;
+import io.rackspan.prediction.Prediction;
+import io.rackspan.prediction.Predictor;
+import io.rackspan.prediction.Quorum;
+import io.rackspan.prediction.RackFailures;
 import io.rackspan.prediction.RackFailures.Losses;
+import io.rackspan.prediction.Verdict;
 
 import net.sourceforge.argparse4j.inf.ArgumentParser;
 
@@ -79,22 +77,12 @@ final class StatusVerb implements Verb {
 
     @Override
     public int run(Invocation call) throws ExecutionException, InterruptedException, UsageException {
-        ClusterReader reader = new ClusterReader(call.admin());
-        ClusterView view;
-        try {
-            view = call.read(reader);
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof TimeoutException) { // A hung disk can keep a broker from responding.
-                NodeWarnings.addDisks(call);
-                call.output().warnings().stream().filter(warning -> warning.kind().equals(NodeWarnings.STALLED_WRITES))
-                    .forEach(warning -> System.err.println("Warning: " + warning.text()));
-            }
-            throw e;
-        }
+        ClusterReader.Snapshot snapshot = call.snapshot();
+        ClusterView view = call.located(snapshot.view());
         if (view.level() > 0)
             NodeWarnings.addDisks(call);
         NodeWarnings.addQuorum(call, view);
-        return run(view, call.selectedTopics(view), reader.unenforced(), call.output());
+        return run(view, call.selectedTopics(view), snapshot.unenforced(), call.output());
     }
 
     static int run(ClusterView view, Collection<Topic> topics, Output output) {
@@ -107,10 +95,15 @@ final class StatusVerb implements Verb {
         List<Rows> found = topics.stream().map(topic -> rows(view, losses, topic)).toList();
         Verdict answer = found.stream().flatMap(rows -> rows.now().stream()).map(Prediction::fine).reduce(Quorum.after(view, Loss.NONE), Verdict::and)
             .and(Verdict.of(!output.hasStalledWrites()));
+        // A degraded topic accepts writes on either side of a cut.
+        if (output.reach().splitsAnIsr(topics.stream().filter(topic -> DegradeVerb.of(topic) == null).toList())) {
+            answer = output.confirm(answer, List.of());
+        }
         int quorum = RackFailures.ofQuorum(view);
         RackFailures all = found.stream().map(Rows::failures).reduce(new RackFailures(quorum, view.racks().size()), RackFailures::and);
         if (output.isJson()) {
             Map<String, Object> document = document(view, found, answer, all, quorum, unenforced);
+            document.put("cutOffRacks", new Outage(view, topics, output.reach()).cutOffRacks());
             document.put("warnings", output.warnings());
             output.json(document);
         } else {

@@ -87,10 +87,11 @@ final class WhatIfVerb implements Verb {
             Scenario scenario = scenario(view, topics, loss);
             answer = answer.and(scenario.answer());
             if (output.isJson())
-                documents.add(document(view, scenario, brief));
+                documents.add(document(view, scenario, output.confirm(scenario.answer(), loss.brokers()), brief));
             else
                 report.add(loss, scenario.answer(), scenario.quorum, scenario.topics);
         }
+        answer = output.confirm(answer, brief ? List.of() : losses.get(0).brokers());
         if (output.isJson()) {
             Map<String, Object> document = Output.document("what-if", answer);
             document.put("cluster", Summary.ofCluster(view));
@@ -109,10 +110,10 @@ final class WhatIfVerb implements Verb {
     }
 
     /** With `brief` only partitions that suffer, as for many scenarios. */
-    private static Map<String, Object> document(ClusterView view, Scenario scenario, boolean brief) {
+    private static Map<String, Object> document(ClusterView view, Scenario scenario, Verdict answer, boolean brief) {
         Map<String, Object> found = new LinkedHashMap<>();
         found.put("lost", Map.of("racks", scenario.loss.racks(), "brokers", scenario.loss.brokers(), "unclean", scenario.loss.unclean()));
-        found.put("answer", scenario.answer());
+        found.put("answer", answer);
         found.put("quorum", scenario.quorum);
         List<Object> topics = new ArrayList<>();
         List<Object> partitions = new ArrayList<>();

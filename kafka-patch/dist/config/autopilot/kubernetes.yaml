@@ -1,0 +1,36 @@
+# One autopilot in each of two zones that have brokers. Create the policy before you apply this file:
+#
+#     kubectl create configmap kafka-autopilot --from-file=policy.yaml
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: kafka-autopilot, labels: {app.kubernetes.io/name: kafka-autopilot}}
+spec:
+  replicas: 2
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}  # no zone is free for a third pod
+  selector: {matchLabels: {app.kubernetes.io/name: kafka-autopilot}}
+  template:
+    metadata: {labels: {app.kubernetes.io/name: kafka-autopilot}}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, seccompProfile: {type: RuntimeDefault}}
+      affinity:
+        podAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}}}
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app.kubernetes.io/name: kafka-autopilot}}}
+      containers:
+        - name: autopilot
+          image: rackspan:4.3.1-3
+          args: [kafka-racks.sh, autopilot, --policy, /etc/autopilot/policy.yaml, --bootstrap-server, "kafka-brokers:9092"]
+          env: [{name: LOG_DIR, value: /tmp}]
+          resources: {requests: {cpu: 100m, memory: 512Mi}, limits: {memory: 512Mi}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts:
+            - {name: policy, mountPath: /etc/autopilot, readOnly: true}
+            - {name: temporary, mountPath: /tmp}
+      volumes:
+        - {name: policy, configMap: {name: kafka-autopilot}}
+        - {name: temporary, emptyDir: {}}

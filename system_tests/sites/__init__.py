@@ -1,0 +1,1 @@
+"""Two sites through cut links and lost sites, by hand and with the autopilot."""
