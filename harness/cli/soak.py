@@ -118,7 +118,7 @@ def soak(
     ] = "",
     saturate: Annotated[
         float,
-        typer.Option(min=0, max=1, metavar="SHARE", help="Share of cycles with bulk load, retention and compaction."),
+        typer.Option(metavar="SHARE", help="Share of cycles with bulk load, retention and compaction."),
     ] = 0.5,
     bandwidth: Annotated[
         str,
@@ -153,7 +153,7 @@ def soak(
     link = {key: value for key, value in (("rtt", rtt), ("loss", loss)) if value is not None}
     data |= {"links": {"default": link}} if link else {}
     spec = parse({**data, "backend": backend, "heap": HEAP, "metrics": False})
-    _check_bandwidth(saturate, bandwidth, spec.backend)
+    _check_saturation(saturate, bandwidth, spec.backend)
     file_systems = _file_systems(disks, spec.backend)
     can = {*BACKENDS[spec.backend].capabilities, *abilities(spec, file_systems)}
     kinds = kinds_of(faults, can)
@@ -197,8 +197,10 @@ def _file_systems(text: str, backend: str) -> list[FileSystem]:
     return [known[name] for name in names]
 
 
-def _check_bandwidth(share: float, bandwidth: str, backend: str) -> None:
+def _check_saturation(share: float, bandwidth: str, backend: str) -> None:
     """Raises RackspanError (exit code 2) for a value that is invalid or would have no effect."""
+    if not 0 <= share <= 1:
+        raise usage_error("invalid share", observed=f"--saturate {share:g}", do="choose a number from 0 to 1")
     if not bandwidth:
         return
     try:

@@ -40,6 +40,7 @@ def test_a_lost_rack_has_brokers_and_a_minority_of_the_controllers(racks: str, l
         ("--disks ext4,zfs", "zfs", Exit.USAGE),
         ("--faults disk_hang", "--disks", Exit.USAGE),
         ("--faults lose_controller", "--controllers", Exit.USAGE),
+        ("--saturate 50", "0 to 1", Exit.USAGE),
         ("--bandwidth 50mbit", "netns", Exit.USAGE),
         ("--bandwidth fast --backend netns", "fast", Exit.USAGE),
     ],
