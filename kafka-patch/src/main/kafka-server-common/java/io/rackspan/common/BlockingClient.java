@@ -25,8 +25,9 @@ import java.util.Map;
 /** Sends single requests that the admin client does not offer, and waits for each response. Not thread-safe. */
 public final class BlockingClient implements AutoCloseable {
 
+    public static final int MAX_RESPONSE_BYTES = 32 << 20;
+
     private static final String NAME = "rackspan-probe";
-    private static final int MAX_RESPONSE_BYTES = 32 << 20;
 
     private final Metrics metrics = new Metrics();
     private final Map<InetSocketAddress, Node> nodes = new HashMap<>();

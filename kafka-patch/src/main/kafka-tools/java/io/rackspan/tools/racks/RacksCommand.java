@@ -40,6 +40,7 @@ public final class RacksCommand {
         new AutopilotVerb(),
         new ReplaceRackVerb(),
         new AuditVerb(),
+        new VerifyVerb(),
         new PreflightVerb(),
         new DegradeVerb(),
         new RestoreVerb(),
