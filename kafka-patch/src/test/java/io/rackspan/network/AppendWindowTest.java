@@ -21,7 +21,7 @@ final class AppendWindowTest {
     private record Sent(int producer, AppendWindow.Waiting waiting, long confirmedAt) { }
 
     /** Measured over the second half of a run. */
-    private record Result(double mbPerSecond, long longestWaitMs) { }
+    private record Result(double mbPerSecond, long longestWaitMs, long meanWaitMs) { }
 
     private final AppendWindow window = new AppendWindow();
     private long now;
@@ -33,6 +33,7 @@ final class AppendWindowTest {
         long linkFreeAt = now;
         long halfway = 0;
         long longest = 0;
+        long total = 0;
         for (int confirmed = 0; confirmed < REQUESTS; confirmed++) {
             for (int producer = 0; producer < producers; producer++) {
                 while (!muted[producer] && unanswered[producer] < inFlight) {
@@ -51,10 +52,11 @@ final class AppendWindowTest {
                 halfway = now;
             } else {
                 longest = Math.max(longest, now - first.waiting().sinceNanos());
+                total += now - first.waiting().sinceNanos();
             }
         }
         link.forEach(sent -> window.remove(sent.waiting(), false, now));
-        return new Result(500.0 * REQUESTS * bytes / (now - halfway), longest / MS);
+        return new Result(500.0 * REQUESTS * bytes / (now - halfway), longest / MS, 2 * total / REQUESTS / MS);
     }
 
     @ParameterizedTest
@@ -80,6 +82,21 @@ final class AppendWindowTest {
         run(producers, 5, bytes, 1, 200);
         Result result = run(producers, 5, bytes, 100, 200);
         assertTrue(result.mbPerSecond() >= 45.0 * producers * bytes / MB, result.toString());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000000, 20", "1000000, 100", "200000, 2"})
+    void requestsThatFillALinkAloneMostlyQueueAsInStockKafka(int bytes, int roundTripMs) {
+        Result stock = new AppendWindowTest().run(1, 1, bytes, roundTripMs, 5);
+        Result result = run(1, 5, bytes, roundTripMs, 5);
+        assertTrue(result.meanWaitMs() <= 1.1 * stock.meanWaitMs(), result + " against " + stock);
+    }
+
+    @Test
+    void theWindowFollowsAHigherBandwidth() {
+        run(1, 5, MB, 100, 5);
+        Result result = run(1, 5, MB, 100, 200);
+        assertTrue(result.mbPerSecond() >= 45, result.toString());
     }
 
     @Test

@@ -7,6 +7,9 @@ package io.rackspan.network;
  * <p>Appended requests queue in the log, where every other producer waits behind them. The broker therefore reads ahead
  * only while the waiting bytes fit what the followers confirm in two round trips. Each acknowledgement measures that
  * rate: the bytes that waited at its append were confirmed within its latency.
+ *
+ * <p>One large request can fill a link, and a second one then only doubles the queue. After such an attempt, large
+ * requests wait as in stock Kafka for a while.
  */
 final class AppendWindow {
 
@@ -18,6 +21,9 @@ final class AppendWindow {
     /** Just over half, so that the window grows past the present queue if that adds no latency. */
     private static final double PROBE_SHARE = 0.6;
     private static final int SMOOTHING = 8;
+    /** With {@link #PROBE_SHARE}, a request this far above the target took 1.5 times as long as without read-ahead. */
+    private static final double FULL_LINK_FACTOR = 1.25;
+    private static final int BACKOFF_REQUESTS = 16;
 
     /**
      * A request that waits for followers.
@@ -31,13 +37,17 @@ final class AppendWindow {
     private long limit = MIN_BYTES;
     private long waitingBytes;
     private int fitting;
+    /** The number of large requests until the next attempt to read ahead after one. */
+    private int backoff;
     private long roundTripNanos;
     private boolean used = true;
 
     synchronized Waiting add(long bytes, long nowNanos) {
         used = true;
         waitingBytes += bytes;
-        Waiting request = new Waiting(bytes, waitingBytes, nowNanos, waitingBytes <= limit, fitting == 0);
+        boolean backsOff = bytes > MIN_BYTES && backoff > 0;
+        backoff -= backsOff ? 1 : 0;
+        Waiting request = new Waiting(bytes, waitingBytes, nowNanos, waitingBytes <= limit && !backsOff, fitting == 0);
         fitting += request.fits() ? 1 : 0;
         return request;
     }
@@ -52,10 +62,18 @@ final class AppendWindow {
         long latency = Math.max(1, nowNanos - request.sinceNanos());
         updateRoundTrip(request, latency);
         long target = 2 * roundTripNanos + JITTER_NANOS;
+        if (request.bytes() > MIN_BYTES && isSecond(request) && latency > FULL_LINK_FACTOR * target) {
+            backoff = BACKOFF_REQUESTS;
+        }
         // One sample at most doubles the queue. A retry, for example, is acknowledged without any replication.
         long confirmed = (long) (request.queued() * Math.min(2, (double) target / latency));
         limit = latency <= target ? Math.max(limit, confirmed) : Math.min(limit, confirmed);
         limit = Math.max(MIN_BYTES, Math.min(MAX_BYTES, limit));
+    }
+
+    /** True if read-ahead put the request behind about one other. The limit alone can shorten a longer queue. */
+    private static boolean isSecond(Waiting request) {
+        return !request.plain() && Math.round((double) request.queued() / request.bytes()) == 2;
     }
 
     /** Returns whether nothing was appended since the last call. */
