@@ -45,7 +45,9 @@ class NetnsHost(LocalHost):
 
     def launch(self, script: str) -> Output:
         """As `shell`, but what stays behind belongs to the delay daemon, and ends with it."""
-        return self._run(self._backend.inside(self.name, ["/bin/bash", "-c", script], stay=True), script, 60.0)
+        # No name server is reachable, and a broker would wait seconds for one at each SASL login.
+        command = ["env", "RES_OPTIONS=attempts:0", "/bin/bash", "-c", script]
+        return self._run(self._backend.inside(self.name, command, stay=True), script, 60.0)
 
 
 class NetnsBackend(Backend):
