@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Annotated, get_args
 import typer
 
 from harness.backends import BACKENDS
-from harness.cli import report
+from harness.cli import differential, report
 from harness.cli.network_rights import acquire_network_rights
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import JAVA, NETWORKS, install
@@ -128,6 +128,19 @@ def soak(
             show_default="unlimited",
         ),
     ] = "",
+    against: Annotated[
+        str | None,
+        typer.Option(
+            metavar="stock|FOLDER",
+            help="Instead of faults, run random workloads and operations on --distribution and on this baseline, "
+            "and fail if --distribution is worse. The default of --out is then build/differential.",
+            show_default="none",
+        ),
+    ] = None,
+    draws: Annotated[
+        str | None,
+        typer.Option(metavar="NUMBER,...", help="Draws to run with --against, such as 3,7.", show_default="1-30"),
+    ] = None,
 ) -> None:
     """Run cycles of load and faults, read every replica after each cycle, and check for lost acknowledged records."""
     from harness.soak.checker_process import LOG_SIGNATURE
@@ -139,6 +152,10 @@ def soak(
     from harness.soak.schedule import kinds_of, left_out
 
     place = to or output_root() / "build" / "soak"
+    if against is not None:
+        differential.refuse_other_options(context)
+    elif draws is not None:
+        raise usage_error("--draws needs --against", observed=f"--draws {draws}", do="add --against stock")
     if join:
         _refuse_options_of_cycles(context)
         complete = joined(join)
@@ -149,6 +166,12 @@ def soak(
     data = {"name": "soak", "distribution": distribution, "racks": racks, "controllers": controllers}
     if level not in (None, 1, 2, 3):
         raise usage_error(f"invalid level {level}", observed=f"--level {level}", do="choose 1, 2 or 3")
+    if against is not None:
+        numbers = differential.parse_draws("1-30" if draws is None else draws)
+        differential.run_differential(
+            distribution, against, level, seed, numbers, to or place.with_name("differential")
+        )
+        return
     data |= at_level(level) if level else {}
     link = {key: value for key, value in (("rtt", rtt), ("loss", loss)) if value is not None}
     data |= {"links": {"default": link}} if link else {}

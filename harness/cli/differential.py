@@ -1,0 +1,69 @@
+"""`rackspan soak --against`: the differential campaign."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from pathlib import Path
+
+import typer
+
+from harness.cli import report
+from harness.cli.network_rights import acquire_network_rights
+from harness.cli.output import ConsoleProgress, err, out
+from harness.cli.system_packages import JAVA, NETWORKS, install
+from harness.common.errors import usage_error
+from harness.common.own_files import require_own
+
+_OPTIONS = ("against", "draws", "seed", "distribution", "level", "to")
+
+
+def parse_draws(text: str) -> list[int]:
+    """The numbers in a list such as `1-30` or `3,7`. Raises RackspanError (exit code 2)."""
+    numbers: list[int] = []
+    for part in text.split(","):
+        match = re.fullmatch(r"([1-9][0-9]{0,4})(?:-([0-9]{1,5}))?", part.strip())
+        chosen = range(int(match[1]), int(match[2] or match[1]) + 1) if match else ()
+        if not chosen:
+            do = "give numbers or rising ranges from 1 to 99999, such as 1-30 or 3,7"
+            raise usage_error("invalid --draws", observed=repr(part), do=do)
+        numbers += chosen
+    return list(dict.fromkeys(numbers))
+
+
+def refuse_other_options(context: typer.Context) -> None:
+    """Raises RackspanError (exit code 2) for an option that the campaign would ignore."""
+    others = {
+        p.opts[0]: context.get_parameter_source(p.name or "") for p in context.command.params if p.name not in _OPTIONS
+    }
+    if given := [option for option, source in others.items() if source and source.name != "DEFAULT"]:
+        raise usage_error(
+            "--against draws its own workloads and operations",
+            observed=", ".join(given),
+            do="pass only --draws, --seed, --distribution, --level and --out",
+        )
+
+
+def run_differential(
+    distribution: str, against: str, level: int | None, seed: int, numbers: Sequence[int], place: Path
+) -> None:
+    """Runs the campaign, and exits with its code."""
+    from harness.differential.campaign import run_campaign, spec_of  # here: every command would wait for these imports
+    from harness.differential.draws import draw_of
+    from harness.differential.results import OK, SIGNATURES
+    from harness.soak.checker_process import LOG_SIGNATURE
+
+    require_own(place, SIGNATURES | LOG_SIGNATURE)
+    report.check_folder(place, "check")
+    candidate, baseline = spec_of("soak-candidate", distribution, level), spec_of("soak-baseline", against)
+    progress = ConsoleProgress()
+    install([JAVA, NETWORKS], progress)
+    acquire_network_rights()
+    err.print(f"seed {seed}", markup=False)
+    draws = [draw_of(seed, number) for number in numbers]
+    done = run_campaign(report.runs_folder(), place, candidate, baseline, draws, progress)
+    out.print(f"{done.summary()}\n{place / 'differential.md'}", markup=False, soft_wrap=True)
+    if code := done.exit_code:
+        again = ",".join(str(outcome.draw.number) for outcome in done.outcomes if outcome.verdict != OK)
+        err.print(f"to repeat the draws that did not pass, use --seed {seed} --draws {again}", markup=False)
+        raise typer.Exit(code)

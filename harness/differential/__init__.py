@@ -1,0 +1,1 @@
+"""The differential campaign: the same workloads and operations on two distributions, compared."""

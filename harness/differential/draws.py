@@ -1,0 +1,123 @@
+"""The workload and the operations of each draw, which follow from the seed and the draw's number. Pure."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import cache
+from itertools import cycle, islice, product
+from typing import TypeVar
+
+T = TypeVar("T")
+
+BLOCK = 30  # draws that together cover every value below
+CLIENTS = ("java", "java tuned", "librdkafka", "librdkafka tuned")
+LOADS = ("trickle", "steady", "steady", "saturating", "saturating")
+SIZES = (100, 1000, 10_000, 100_000, 999_000)  # librdkafka's default limit of 1 MB includes the headers
+PARTITIONS = (1000, 100, 100, *(1, 3, 12) * 9)
+ROUND_TRIPS = ((0, 0), (2, 2), (20, 20), (50, 50), (100, 100), (2, 100))
+CONSUMERS = ("leader", "follower", "old data")
+EXTRAS = ("short-lived producers", "transactions", "compaction", "TLS")
+RESTART, MOVES, REASSIGNMENT = "rolling restart", "leader moves", "throttled reassignment"
+THROTTLE, QUOTA, PAUSES, NARROW = "forgotten throttle", "quota", "short pauses", "narrow link"
+_SHORT = (MOVES, REASSIGNMENT, THROTTLE, QUOTA, PAUSES, NARROW)
+OPERATIONS = (RESTART, *_SHORT)
+# Records and bytes per second. Stock Kafka replicates a steady load over 100 ms with room to catch up.
+_MOST = {"trickle": (5, 400_000), "steady": (500, 400_000), "saturating": (3000, 100_000_000)}
+
+
+@dataclass(frozen=True)
+class Draw:
+    """`round_trips_ms` holds the time between racks a and b, and the time from both to rack c."""
+
+    seed: int
+    number: int
+    client: str
+    load: str
+    size: int
+    partitions: int
+    round_trips_ms: tuple[int, int]
+    consumer: str
+    extras: tuple[str, ...]
+    operations: tuple[str, ...]
+
+    @property
+    def rate(self) -> float:
+        """The records per second that the main producer offers."""
+        records, volume = _MOST[self.load]
+        return min(records, volume / self.size)
+
+    @property
+    def saturates(self) -> bool:
+        return self.load == "saturating"
+
+    @property
+    def is_tuned(self) -> bool:
+        return self.client.endswith("tuned")
+
+    def topic(self, role: str = "main") -> str:
+        return f"draw-{self.number}-{role}"
+
+    def __str__(self) -> str:
+        workload = [
+            self.client,
+            self.load,
+            f"{self.size:,} B",
+            f"{self.partitions:,} partition{'s' * (self.partitions > 1)}",
+            f"{'/'.join(map(str, dict.fromkeys(self.round_trips_ms)))} ms",
+            f"reads {self.consumer}",
+            *self.extras,
+        ]
+        return f"{', '.join(workload)}; {', then '.join(self.operations) or 'no operation'}"
+
+
+def draw_of(seed: int, number: int) -> Draw:
+    """The draw of that number, starting at 1."""
+    block, index = divmod(number - 1, BLOCK)
+    return _block(seed, block)[index]
+
+
+@cache
+def _block(seed: int, block: int) -> list[Draw]:
+    rng = random.Random(f"{seed}/{block}")
+    while True:
+        draws = _deal(rng, seed, block * BLOCK + 1)
+        # A restarted broker need not catch up on a saturated link, in stock Kafka either.
+        if not any(RESTART in draw.operations and (draw.saturates or draw.partitions > 100) for draw in draws):
+            return draws
+
+
+def _deal(rng: random.Random, seed: int, first: int) -> list[Draw]:
+    """Values are dealt like cards, so that none is missed. Every client meets every short operation."""
+
+    def deck(values: Sequence[T]) -> list[T]:
+        return rng.sample(list(islice(cycle(values), BLOCK)), BLOCK)
+
+    pairs = deck([*product(("", *_SHORT), CLIENTS), *product([RESTART], rng.sample(CLIENTS, 2))])
+    loads, sizes, partitions = deck(LOADS), deck(SIZES), deck(PARTITIONS)
+    round_trips, consumers = deck(ROUND_TRIPS), deck(CONSUMERS)
+    extras = {name: deck((True, False, False, False)) for name in EXTRAS}
+    return [
+        Draw(
+            seed,
+            first + i,
+            client,
+            loads[i],
+            sizes[i],
+            partitions[i],
+            round_trips[i],
+            consumers[i],
+            tuple(name for name in EXTRAS if extras[name][i]),
+            _sequence(rng, operation),
+        )
+        for i, (operation, client) in enumerate(pairs)
+    ]
+
+
+def _sequence(rng: random.Random, first: str) -> tuple[str, ...]:
+    if not first:
+        return ()
+    # Leader moves need every replica in sync, which another operation may have ended.
+    second = rng.choice([name for name in _SHORT if name not in (first, MOVES)])
+    return (first, second) if rng.random() < 1 / 3 else (first,)
