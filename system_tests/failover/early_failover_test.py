@@ -113,9 +113,9 @@ class EarlyFailover(RackTest):
 
 
 def operate(kafka: KafkaRacks, script: str, *args: str) -> Output:
-    """Runs a tool on the controller's host, which reaches every rack."""
-    (controller,) = kafka.kafka.select("controller")
-    return controller.tool(script, *args, "--bootstrap-server", kafka.bootstrap, seconds=SECONDS)
+    """Runs kafka-racks.sh inside rack b, and Kafka's own tools on the controller's host, which reaches every rack."""
+    (node,) = kafka.kafka.select("b1" if script == "kafka-racks.sh" else "controller")
+    return node.tool(script, *args, "--bootstrap-server", kafka.bootstrap, seconds=SECONDS)
 
 
 def counted(kafka: KafkaRacks, metric: str) -> float:
