@@ -66,8 +66,14 @@ class Operations(RackTest):
         with self.racks(self.spec(RACKS, settings=settings), shared=False) as kafka:
             self.topics(kafka).create(TOPIC, [[1, 2, 3]], **TWO_RACKS)
             writer = _Writer(kafka)
-            writer.write(b"before")
-            self.wait_metric(kafka, STREAMS, 2, SECONDS)
+
+            def streams_after_a_write() -> bool:
+                """A follower starts its stream only when an ordinary fetch returns, which here takes a record."""
+                writer.write(b"before")
+                return kafka.metric(STREAMS) == 2
+
+            wait_for("both followers to stream", streams_after_a_write, SECONDS)
+            start = writer.written
             sources: list[int] = []
 
             def note_source(statistics: str) -> None:
@@ -77,14 +83,14 @@ class Operations(RackTest):
             near = {"bootstrap.servers": kafka.bootstrap, "group.id": "unused", "client.rack": "b"}
             watched = {"enable.auto.commit": False, "statistics.interval.ms": 100, "stats_cb": note_source}
             with closing(Consumer({**near, **watched})) as consumer:
-                consumer.assign([TopicPartition(TOPIC, 0, 1)])
+                consumer.assign([TopicPartition(TOPIC, 0, start)])
                 wait_for("the consumer to use broker 2", lambda: consumer.poll(0.1) is None and 2 in sources, SECONDS)
                 for value in (b"first", b"second", b"third"):
                     writer.write(value)
                     assert [record.value() for record in consumer.consume(1, SECONDS)] == [value]
             admin = AdminClient({"bootstrap.servers": kafka.bootstrap})
-            (deleted,) = admin.delete_records([TopicPartition(TOPIC, 0, 2)]).values()
-            assert deleted.result(SECONDS).low_watermark == 2
+            (deleted,) = admin.delete_records([TopicPartition(TOPIC, 0, start + 1)]).values()
+            assert deleted.result(SECONDS).low_watermark == start + 1
 
     def test_settings_change_without_a_restart(self) -> None:
         """Every node, including the controller, starts with all parts of level 3 turned off."""
@@ -124,9 +130,11 @@ class _Writer:
     def __init__(self, kafka: KafkaRacks) -> None:
         leader = kafka.broker(1).node.endpoint
         self._producer = Producer({"bootstrap.servers": leader, "enable.idempotence": True, "log_level": 0})
+        self.written = 0
 
     def write(self, value: bytes) -> None:
         results: list[KafkaError | None] = []
         self._producer.produce(TOPIC, value, on_delivery=lambda error, _: results.append(error))
         self._producer.flush(SECONDS)
         assert results == [None], f"the write was not acknowledged: {results}"
+        self.written += 1
