@@ -223,7 +223,7 @@ def test_the_main_job_pauses_a_follower_where_delays_are_not_held(
     far = paused | {"name": "far", "cluster": SMALL["cluster"] | {"backend": "netns", "links": {"default": "0.001ms"}}}
     progress = Notes()
     run = compare(tmp_path / "runs", workload.checked(far, "a test"), workload.checked(paused, "a test"), progress)
-    notes = progress.notes
+    notes = [note for note in progress.notes if not note.startswith("warning:")]
     assert run.name.endswith("-bench-small") and not cluster_folders.remains()
     assert notes[0].startswith(
         "cannot simulate a distant rack here (the delays between racks differ from the requested ones: a-b "

@@ -3,11 +3,11 @@ package io.rackspan.load;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.CreateTopicsResult;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * The topics that this process has created; it deletes no others. The cluster places the first one. The others get
@@ -43,16 +44,15 @@ final class OwnTopics {
     /** Creates a topic; returns the replicas of its partitions and the settings that define an acknowledgement. */
     synchronized Map<String, Object> create(String name, int partitions, short replicas, Map<String, String> settings)
         throws ExecutionException, InterruptedException {
-        CreateTopicsResult result = assignment.isEmpty() ? null : submitLikeFirst(name, settings);
-        if (result == null) {
-            result = submit(new NewTopic(name, partitions, replicas).configs(settings));
+        if (assignment.isEmpty() || !submitLikeFirst(name, settings)) {
+            submit(new NewTopic(name, partitions, replicas).configs(settings));
         }
         Map<Integer, List<Integer>> placed = new TreeMap<>();
         for (TopicPartitionInfo partition : partitions(name)) {
             placed.put(partition.partition(), partition.replicas().stream().map(Node::id).toList());
         }
         placed.forEach(assignment::putIfAbsent);
-        return Map.of("replicas", List.copyOf(placed.values()), "settings", acksSettings(result, name));
+        return Map.of("replicas", List.copyOf(placed.values()), "settings", acksSettings(name));
     }
 
     /** The leader of each partition by topic; -1 for a partition without one. */
@@ -64,24 +64,24 @@ final class OwnTopics {
         return found;
     }
 
-    /** Returns null after a rejection. Managed services reject an explicit assignment with various errors. */
-    private CreateTopicsResult submitLikeFirst(String name, Map<String, String> settings)
+    /** Returns false after a rejection. Managed services reject an explicit assignment with various errors. */
+    private boolean submitLikeFirst(String name, Map<String, String> settings)
         throws ExecutionException, InterruptedException {
         try {
-            return submit(new NewTopic(name, assignment).configs(settings));
+            submit(new NewTopic(name, assignment).configs(settings));
+            return true;
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RetriableException) {
                 throw e;
             }
-            return null;
+            return false;
         }
     }
 
-    private CreateTopicsResult submit(NewTopic topic) throws ExecutionException, InterruptedException {
+    private void submit(NewTopic topic) throws ExecutionException, InterruptedException {
         String name = topic.name();
-        CreateTopicsResult result = admin.createTopics(List.of(topic));
         try {
-            result.all().get();
+            admin.createTopics(List.of(topic)).all().get();
         } catch (ExecutionException e) {
             // After a timeout the topic may exist. After a refusal, a topic of that name is somebody else's.
             if (e.getCause() instanceof RetriableException) {
@@ -90,7 +90,6 @@ final class OwnTopics {
             throw e;
         }
         names.add(name);
-        return result;
     }
 
     /** Deletes the topics; returns those that may be left, each with the description of its error. */
@@ -108,12 +107,16 @@ final class OwnTopics {
         return left;
     }
 
-    /** Describes a new topic, of which a broker may not have heard yet. */
     private List<TopicPartitionInfo> partitions(String name) throws ExecutionException, InterruptedException {
+        return onceKnown(() -> admin.describeTopics(List.of(name)).allTopicNames()).get(name).partitions();
+    }
+
+    /** Asks about a new topic, of which a broker may not have heard yet. */
+    private static <T> T onceKnown(Supplier<KafkaFuture<T>> request) throws ExecutionException, InterruptedException {
         long until = System.nanoTime() + VISIBLE_NS;
         while (true) {
             try {
-                return admin.describeTopics(List.of(name)).allTopicNames().get().get(name).partitions();
+                return request.get().get();
             } catch (ExecutionException e) {
                 if (!(e.getCause() instanceof UnknownTopicOrPartitionException) || System.nanoTime() > until) {
                     throw e;
@@ -123,12 +126,15 @@ final class OwnTopics {
         }
     }
 
-    /** Empty for a user who may not read the settings of the topic. */
-    private static Map<String, String> acksSettings(CreateTopicsResult result, String name)
-        throws ExecutionException, InterruptedException {
+    /**
+     * Asks a broker, because the response to the creation has the controller's defaults. Empty for a user who may not
+     * read the settings of the topic.
+     */
+    private Map<String, String> acksSettings(String name) throws ExecutionException, InterruptedException {
+        ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, name);
         Map<String, String> found = new TreeMap<>();
         try {
-            for (ConfigEntry entry : result.config(name).get().entries()) {
+            for (ConfigEntry entry : onceKnown(() -> admin.describeConfigs(List.of(topic)).all()).get(topic).entries()) {
                 if (entry.value() != null && ACKS_SETTINGS.contains(entry.name())) {
                     found.put(entry.name(), entry.value());
                 }
