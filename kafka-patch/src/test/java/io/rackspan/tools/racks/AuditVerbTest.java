@@ -187,6 +187,20 @@ final class AuditVerbTest {
     }
 
     @Test
+    void onlyAnEmptyFileOrAnEarlierPlanIsReplaced() throws Exception {
+        ClusterView view = Views.of("aab", topic("t", 1, 2));
+        for (String own : List.of("security.protocol=SSL\n", "{\"version\":1,\"partitions\":[]}")) {
+            Files.writeString(file(), own);
+            assertThrows(UsageException.class, () -> repair(view, 1, ALL));
+            assertEquals(own, Files.readString(file()));
+        }
+        Files.writeString(file(), "");
+        repair(Views.of("aab", topic("earlier", 1, 2)), 1, ALL);
+        repair(view, 1, ALL);
+        assertEquals("{t-0=[1, 3]}", written());
+    }
+
+    @Test
     void anUnwritableFileIsAUsageError() {
         folder = folder.resolve("missing");
         String message = assertThrows(UsageException.class, () -> repair(Views.of("aab", topic("t", 1, 2)), 1, ALL))

@@ -55,7 +55,7 @@ record DrainState(String clusterId, SortedSet<Integer> drained, SortedMap<TopicP
     }
 
     void write(Path path) throws UsageException {
-        ReassignmentFile.write(OPTION, path, new Document(1, clusterId, drained,
+        ReassignmentFile.replace(OPTION, path, new Document(1, clusterId, drained,
             original.entrySet().stream().map(DrainState::assignment).toList()));
     }
 

@@ -28,6 +28,8 @@ import java.util.Map;
 /** A file in the format of kafka-reassign-partitions.sh, in UTF-8, UTF-16 or UTF-32. */
 final class ReassignmentFile {
 
+    /** The start of a written file. Kafka's tools write no space before a colon. */
+    private static final String OWN_LAYOUT = "{%n  \"version\" : 1,%n  \"partitions\" : [".formatted();
     private static final ObjectMapper MAPPER = new ObjectMapper().enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
     private static final int MAX_MEGABYTES = 64;
     private static final int MAX_QUOTED = 60;
@@ -49,8 +51,21 @@ final class ReassignmentFile {
         return file;
     }
 
-    /** Writes a document atomically. */
+    /** Writes a document atomically, unless the file has contents that this tool did not write. */
     static void write(String option, Path path, Object document) throws UsageException {
+        if (Files.isRegularFile(path)) {
+            ReassignmentFile existing = new ReassignmentFile(option + " " + path);
+            String text = new String(existing.bytes(path), StandardCharsets.UTF_8);
+            if (!text.isBlank() && !text.startsWith(OWN_LAYOUT)) {
+                throw new UsageException(option + " " + path + ": the file exists, and this tool did not write it. "
+                    + "Move it away, or choose another path with " + option + ".");
+            }
+        }
+        replace(option, path, document);
+    }
+
+    /** Writes a document atomically, for a caller that has read the file if it exists. */
+    static void replace(String option, Path path, Object document) throws UsageException {
         if (Files.exists(path) && !Files.isRegularFile(path)) {
             throw new UsageException(option + " " + path + ": this is a directory or a device. Name a regular file.");
         }
