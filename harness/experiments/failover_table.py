@@ -130,7 +130,7 @@ def _verdict(fault: Fault, goal: float, ours: Sequence[Trial], stock: Sequence[T
         return "**missed**: records lost"
     needed = (ours, stock) if fault.relative else (ours,)
     if value is None or any(sum(t.valid for t in group) < TRIALS_FOR_VERDICT for group in needed):
-        return "not shown"
+        return "inconclusive"
     return "met" if value <= goal else "**missed**"
 
 

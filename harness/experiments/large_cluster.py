@@ -137,7 +137,7 @@ def _verdict(question: str, seconds: Sequence[float]) -> str:
         return "not enough runs"
     if max(seconds) <= GOAL:
         return "met"
-    return "missed" if min(seconds) > GOAL else "not shown"
+    return "missed" if min(seconds) > GOAL else "inconclusive"
 
 
 def run(partitions: int, rounds: int) -> list[Answer]:

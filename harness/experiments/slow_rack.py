@@ -241,7 +241,7 @@ def summary(found: Sequence[Load], partitions: int) -> str:
     more = ("acks/s", "p99, ms", "longest write gap, s")
     table = markdown.table((*head, *more), rows, right=tuple(range(1, 10)))
     most = max(one.most_of_one for one in found)
-    kept = "not shown, no set was changed" if not most else "kept" if most <= MOST_CHANGES else "exceeded"
+    kept = "inconclusive, no set was changed" if not most else "kept" if most <= MOST_CHANGES else "exceeded"
     bound = f"the limit is {MOST_CHANGES} changes per second for each set, and the peak was {most}: {kept}"
     return f"{table}\n\n{partitions} partitions; {bound}"
 

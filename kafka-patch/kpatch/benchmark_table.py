@@ -84,7 +84,7 @@ def table(rounds: Sequence[Round]) -> str:
         again = _ratios(control[key], stock)
         for feature in sorted((k[2] for k in patched if k[:2] == key[:2]), key=list(BOUNDS).index):
             cells, bound = patched[key[0], key[1], feature], BOUNDS[feature]
-            result = f"{bound}: {verdict(_ratios(cells, stock), again, bound)}"
+            result = f"{bound}: {verdict(_ratios(cells, stock), again, bound)}".replace("not shown", "inconclusive")
             lines.append(_row(f"patched, {CELLS.get(feature, feature)}", cells, stock, result))
     return "\n".join(lines) + "\n"
 

@@ -20,7 +20,7 @@ def test_ratios_are_of_answers_of_the_same_round() -> None:
     table = summary(_answers({**own, "ledger": (6.0, 6.0, 6.0, 5.1, 9.0)}))
     assert f"| {DESCRIBE} | 2.00 | 2.00 to 4.00 | 1.00 |  |" in table
     assert "| status | 4.00 | 2.00 to 4.90 | 2.00 | met |" in table
-    assert "| audit | 6.00 | 4.00 to 6.00 | 3.00 | not shown |" in table
+    assert "| audit | 6.00 | 4.00 to 6.00 | 3.00 | inconclusive |" in table
     assert "| ledger | 6.00 | 5.10 to 9.00 | 3.00 | missed |" in table
 
 

@@ -38,7 +38,7 @@ def test_each_cell_is_beside_stock_of_its_own_round() -> None:
     assert table(rounds).splitlines()[2:] == [
         "| append to a leader | 3 | stock | 3,500 | 500.0 | | | | |",
         "| append to a leader | 3 | stock once more | 3,465 | 500.0 | 0.990 | 0.990 to 0.990 | noise | 0.0 |",
-        "| append to a leader | 3 | patched, off | 3,535 | 500.0 | 1.010 | 1.010 to 1.010 | 1.02: not shown | 0.0 |",
+        "| append to a leader | 3 | patched, off | 3,535 | 500.0 | 1.010 | 1.010 to 1.010 | 1.02: inconclusive | 0.0 |",
         "| append to a leader | 3 | patched, on | 3,862 | 504.0 | 1.103 | 1.101 to 1.106 | 1.15: met | +4.0 |",
     ]
 
