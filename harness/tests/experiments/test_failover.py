@@ -61,7 +61,9 @@ def test_the_median_of_six_valid_trials_decides() -> None:
     assert cells([replace(ours[0], lost=1), *ours[1:]])[-1] == "**missed**: records lost"
 
 
-@pytest.mark.parametrize(("stock", "verdict"), [([10.0] * 6, "met"), ([9.0] * 6, "**missed**"), ([10.0], "inconclusive")])
+@pytest.mark.parametrize(
+    ("stock", "verdict"), [([10.0] * 6, "met"), ([9.0] * 6, "**missed**"), ([10.0], "inconclusive")]
+)
 def test_a_relative_goal_needs_the_trials_of_stock(stock: list[float], verdict: str) -> None:
     found = trials("many-partitions", OURS, *[4.0] * 6) + trials("many-partitions", STOCK, *stock)
     assert cells(found)[-1] == verdict
