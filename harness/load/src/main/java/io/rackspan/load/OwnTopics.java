@@ -2,6 +2,7 @@
 package io.rackspan.load;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaFuture;
@@ -134,7 +135,8 @@ final class OwnTopics {
         ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, name);
         Map<String, String> found = new TreeMap<>();
         try {
-            for (ConfigEntry entry : onceKnown(() -> admin.describeConfigs(List.of(topic)).all()).get(topic).entries()) {
+            Config config = onceKnown(() -> admin.describeConfigs(List.of(topic)).all()).get(topic);
+            for (ConfigEntry entry : config.entries()) {
                 if (entry.value() != null && ACKS_SETTINGS.contains(entry.name())) {
                     found.put(entry.name(), entry.value());
                 }
