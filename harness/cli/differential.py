@@ -10,6 +10,7 @@ import typer
 
 from harness.cli import report
 from harness.cli.network_rights import acquire_network_rights
+from harness.cli.options import given_options
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import JAVA, NETWORKS, install
 from harness.common.errors import usage_error
@@ -33,10 +34,7 @@ def parse_draws(text: str) -> list[int]:
 
 def refuse_other_options(context: typer.Context) -> None:
     """Raises RackspanError (exit code 2) for an option that the campaign would ignore."""
-    others = {
-        p.opts[0]: context.get_parameter_source(p.name or "") for p in context.command.params if p.name not in _OPTIONS
-    }
-    if given := [option for option, source in others.items() if source and source.name != "DEFAULT"]:
+    if given := given_options(context, _OPTIONS):
         raise usage_error(
             "--against draws its own workloads and operations",
             observed=", ".join(given),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from pathlib import Path
 from typing import Annotated
 
@@ -148,3 +149,10 @@ def _opened(name: str) -> KafkaCluster:
     if cluster.backend.name == "netns" and not namespaces.capable() and cluster.backend.is_up():
         cluster.backend.enter()
     return cluster
+
+
+def given_options(context: typer.Context, apart_from: Collection[str]) -> list[str]:
+    """The flags that the user passed, except those of the named parameters."""
+    others = [parameter for parameter in context.command.params if parameter.name not in apart_from]
+    sources = {parameter.opts[0]: context.get_parameter_source(parameter.name or "") for parameter in others}
+    return [option for option, source in sources.items() if source and source.name != "DEFAULT"]

@@ -11,6 +11,7 @@ import typer
 from harness.backends import BACKENDS
 from harness.cli import differential, report
 from harness.cli.network_rights import acquire_network_rights
+from harness.cli.options import given_options
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import JAVA, NETWORKS, install
 from harness.cluster.disk_image import FileSystem
@@ -240,9 +241,7 @@ def _check_saturation(share: float, bandwidth: str, backend: str) -> None:
 
 def _refuse_options_of_cycles(context: typer.Context) -> None:
     """Raises RackspanError (exit code 2) for an option that --join would ignore."""
-    sources = {name: context.get_parameter_source(name) for name in context.params if name not in ("join", "to")}
-    given = [f"--{name.replace('_', '-')}" for name, source in sources.items() if source and source.name != "DEFAULT"]
-    if given:
+    if given := given_options(context, ("join", "to")):
         raise usage_error(
             "--join cannot be combined with options for running cycles",
             observed=", ".join(sorted(given)),
