@@ -206,7 +206,7 @@ def test_a_document_that_says_something_else_is_noticed(tmp_path: Path) -> None:
 
 
 def test_the_page_has_a_line_for_every_client_in_each_table() -> None:
-    text = (project_root() / "docs" / "reference" / "clients.md").read_text()
+    text = table.PAGE.read_text()
     for kind in table.COLUMNS:
         inside = text.split(f"<!-- {kind} -->")[1].split(f"<!-- end of {kind} -->")[0]
         wanted = [c for c in CLIENTS if c.short or kind != table.DEFAULTS]

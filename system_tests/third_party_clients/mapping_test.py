@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import time
 
-from harness.common.paths import project_root
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.load_service import Acks
 from harness.faults.rack import rack_down
@@ -66,4 +65,4 @@ class WithoutMapping(RackTest):
         ours = group.results[OURS]
         assert not ours.violations, f"our own client, which knows the codes: {ours.violations}"
         assert len(failing) >= LEAST, f"only {failing} give records up: does the mapping matter?"
-        table.check(self.folder / table.MAPPING, project_root() / "docs" / "reference" / "clients.md")
+        table.check(self.folder / table.MAPPING, table.PAGE)

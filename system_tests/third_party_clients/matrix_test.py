@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import time
 
-from harness.common.paths import project_root
 from harness.common.wait import Pending, pause, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.rack import rack_down
@@ -43,9 +42,8 @@ class ClientMatrix(RackTest):
         table.write(self.folder / table.MATRIX, results)
         table.write(self.folder / table.DEFAULTS, [r for r in results if named(r.key).short])
         assert not any(r.violations for r in results), violations(results)
-        page = project_root() / "docs" / "reference" / "clients.md"
-        table.check(self.folder / table.DEFAULTS, page)
-        table.check(self.folder / table.MATRIX, page)
+        table.check(self.folder / table.DEFAULTS, table.PAGE)
+        table.check(self.folder / table.MATRIX, table.PAGE)
 
     def scenes(self, kafka: KafkaRacks, group: ClientGroup) -> None:
         """The mistaken topic first, both outages at once, then the readers."""

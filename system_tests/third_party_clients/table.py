@@ -1,6 +1,6 @@
-"""The tables of docs/reference/clients.md, made from the results of the tests.
+"""The tables of docs/results/counts/clients/report.md, made from the results of the tests.
 
-    python -m system_tests.third_party_clients.table RESULTS docs/reference/clients.md
+    python -m system_tests.third_party_clients.table RESULTS docs/results/counts/clients/report.md
 
 takes the newest matrix.json, defaults.json and mapping.json below a results folder. Exit code 2 if there are none.
 """
@@ -17,8 +17,10 @@ from typing import Any
 from harness.common import markdown
 from harness.common.atomic_files import write_aside
 from harness.common.errors import Exit, RackspanError, usage_error
+from harness.common.paths import project_root
 from system_tests.third_party_clients.outcomes import OWN_RETRIES, ClientResult
 
+PAGE = project_root() / "docs/results/counts/clients/report.md"
 MATRIX, DEFAULTS, MAPPING = "matrix.json", "defaults.json", "mapping.json"
 COLUMNS = {
     MATRIX: ("outage that ends", "outage that stays", "topic that requires too much", "metadata", "reads"),
@@ -71,7 +73,7 @@ def check(file: Path, document: Path) -> None:
     wrong = [line for key, line in rows(file.name, data).items() if key in ran and line not in said]
     assert not wrong, (
         f"{document.name} does not have these lines: {wrong}; if they are right: "
-        f"python -m system_tests.third_party_clients.table {file.parent} docs/reference/{document.name}"
+        f"python -m system_tests.third_party_clients.table {file.parent} {document}"
     )
 
 
@@ -83,7 +85,7 @@ def fill(text: str, name: str, table: str) -> str:
 
 def main() -> int:
     """Writes the tables into the document."""
-    parser = argparse.ArgumentParser(description="tables of docs/reference/clients.md from the results of a test run")
+    parser = argparse.ArgumentParser(description="tables of client behaviour from the results of a test run")
     parser.add_argument("results", type=Path)
     parser.add_argument("document", type=Path)
     options = parser.parse_args()

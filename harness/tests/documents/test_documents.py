@@ -57,7 +57,6 @@ ELSEWHERE = {
     "./rackspan bench campaigns/near-far.yaml": "test_bench.py has a campaign that is over sooner",
     "./rackspan report --into docs/results/counts/performance/report.md": "test_report_command.py",
     "./rackspan test system_tests/third_party_clients": "acks system tests",
-    "./rackspan test system_tests/sanity/harness_test.py": "acks system tests",
     "./rackspan test system_tests/suites/smoke.yml": "system tests and main job; test_ducktape_support.py",
 }
 
@@ -99,7 +98,6 @@ SLOW = [pytest.mark.slow, pytest.mark.timeout(1800)]
 
 # Documents of a minute or more, with clusters of their own: only `rackspan test --full` runs them.
 LONG = (
-    "docs/operations/README.md",
     "docs/operations/rolling-restart.md",
     "docs/quickstart.md",
     "harness/README.md",
