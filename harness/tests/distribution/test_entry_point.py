@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from harness.cluster.disk_image import DiskImage, obstacle
 from harness.common.paths import project_root
 from harness.distribution import container_image as image
 from harness.tests.support.entry_point import SOURCE, Container
@@ -225,3 +226,19 @@ def test_an_open_controller_listener_does_not_make_a_broker_healthy(container: C
         assert container.health() == f"nothing listens on 127.0.0.1:{ports['broker']} (CLIENTS)\n"
         broker.listen()
         assert container.health() == ""
+
+
+@pytest.mark.skipif(bool(obstacle("ext4")), reason=obstacle("ext4"))
+def test_the_formatted_volume_survives_a_power_cut(container: Container) -> None:
+    disk, checkpoint = DiskImage(container["DATA"]), container["DATA"] / "bootstrap.checkpoint"
+    disk.directory.mkdir()
+    disk.create("ext4", 64 << 20)
+    try:
+        container.settings(CLUSTER_ID=ID, **SEVERAL)
+        written = checkpoint.read_bytes()
+        disk.fail()
+        disk.unmount()
+        disk.mount()
+        assert written and checkpoint.read_bytes() == written
+    finally:
+        disk.unmount()

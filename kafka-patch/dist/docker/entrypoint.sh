@@ -192,6 +192,10 @@ if ! output=$(KAFKA_OPTS='' run_class kafka.docker.KafkaDockerWrapper setup \
   esac
 fi
 if [ -n "$output" ]; then echo "$output"; fi
+# Kafka's formatter does not flush bootstrap.checkpoint, and a node cannot start once a power cut has emptied it.
+for folder in "${folders[@]// /}"; do
+  if [ -f "$folder/bootstrap.checkpoint" ]; then sync "$folder/bootstrap.checkpoint" "$folder"; fi
+done
 if [ -n "${KAFKA_LOG4J_ROOT_LOGLEVEL:-}" ]; then set_root_level "$settings/log4j2.yaml" "$KAFKA_LOG4J_ROOT_LOGLEVEL"; fi
 export KAFKA_LOG4J_OPTS=${KAFKA_LOG4J_OPTS:--Dlog4j2.configurationFile=$settings/log4j2.yaml}
 exec "$home/bin/kafka-server-start.sh" "$settings/server.properties"
