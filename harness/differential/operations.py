@@ -77,15 +77,20 @@ def _move_leaders(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
 
 
 def _reassign(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
-    """Partition 0 gets a new copy on broker 3. Under load, it completes only when the throttle ends with the draw."""
-    _throttle(cluster, draw)
-    _assign(cluster, draw.topic(), {0: replicas_of(0)[:2]})
+    """Partition 0 gets a new copy on broker 3. Under load, it completes only when the throttle ends with the draw.
+
+    The throttled replicas are those that kafka-reassign-partitions.sh lists. A throttle on the in-sync follower too
+    would stop all writes to the partition in stock Kafka, and an idle broker is no baseline.
+    """
+    *kept, added = replicas_of(0)
+    _assign(cluster, draw.topic(), {0: kept})
+    _throttle(cluster, draw, leader=",".join(f"0:{broker}" for broker in kept), follower=f"0:{added}")
     submit(cluster, draw.topic(), {0: replicas_of(0)})
     pause(HOLD_SECONDS)
 
 
 def _forget_throttle(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
-    _throttle(cluster, draw)
+    _throttle(cluster, draw, leader="*", follower="*")
     pause(2)
     _pause_broker(cluster)
     pause(HOLD_SECONDS)
@@ -123,9 +128,9 @@ def _assign(cluster: KafkaCluster, topic: str, wanted: dict[int, list[int]]) -> 
     wait_for(f"the new replicas of {topic}", lambda: wanted.items() <= places(cluster, topic).items(), 60)
 
 
-def _throttle(cluster: KafkaCluster, draw: Draw) -> None:
-    for role in _ROLES:
-        Topics(cluster.bootstrap).set(draw.topic(), f"{role}.replication.throttled.replicas", "*")
+def _throttle(cluster: KafkaCluster, draw: Draw, **by_role: str) -> None:
+    for role, replicas in by_role.items():
+        Topics(cluster.bootstrap).set(draw.topic(), f"{role}.replication.throttled.replicas", replicas)
 
 
 def _pause_broker(cluster: KafkaCluster) -> None:
