@@ -66,9 +66,10 @@ class LoadService(SteeredService):
         line = process.wait_line("started", 60)
         self.run.event("note", "producer", "point", {**line, "cluster": self.distribution.home.name})
 
-    def records(self) -> Acks:
-        """The records so far; the client may still run."""
-        return Acks(_rows(read_acks(self.produce.out)))
+    def records(self, since_ns: int = 0) -> Acks:
+        """The records so far, or those due since that time; the client may still run."""
+        table = read_acks(self.produce.out)
+        return Acks(_rows(table.filter(table["due_ns"].to_numpy() >= since_ns)))
 
     def finish(self, seconds: float = 60.0) -> Acks:
         """Waits for the client's own end (its duration), files its records, and returns them."""

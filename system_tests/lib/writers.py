@@ -20,11 +20,14 @@ _RECORDS = 3  # acknowledgements that show that a partition accepts writes
 class Writers:
     """One idempotent Java producer for each topic. Methods that take topics use all of them if none is named."""
 
-    def __init__(self, test: RackTest, kafka: KafkaRacks, properties: dict[str, str] | None = None) -> None:
+    def __init__(
+        self, test: RackTest, kafka: KafkaRacks, properties: dict[str, str] | None = None, rate: int = _RATE
+    ) -> None:
         # A rebootstrap would drop the metadata while all brokers are down, and send() would time out without it.
         self._properties = {"retry.backoff.ms": "500", "metadata.recovery.strategy": "none"} | (properties or {})
         self._test = test
         self._kafka = kafka
+        self._rate = rate
         self._partitions: dict[str, int] = {}
         self._producers: dict[str, LoadService] = {}
 
@@ -37,7 +40,7 @@ class Writers:
             topic,
             topic,
             acks=mode,
-            rate=_RATE * len(assignment),
+            rate=self._rate * len(assignment),
             delivery_timeout_ms=900_000,
             close_seconds=60,
             properties=self._properties,
@@ -61,9 +64,9 @@ class Writers:
         for topic in self._named(topics):
             self._producers[topic].process.resume()
 
-    def records(self, topic: str) -> Acks:
-        """Returns the records sent to a topic so far."""
-        return self._producers[topic].records()
+    def records(self, topic: str, since_ns: int = 0) -> Acks:
+        """Returns the records sent to a topic so far, or those due since that time."""
+        return self._producers[topic].records(since_ns)
 
     def finish(self) -> None:
         """Stops the producers and checks that each record is in its log once, at the offset it was acknowledged for."""
@@ -80,6 +83,6 @@ class Writers:
         return list(topics) or list(self._producers)
 
     def _acknowledged(self, topic: str, since_ns: int) -> bool | Pending:
-        found = [row["partition"] for row in self.records(topic).due(since_ns).ok]
+        found = [row["partition"] for row in self.records(topic, since_ns).ok]
         late = [p for p in range(self._partitions[topic]) if found.count(p) < _RECORDS]
         return Pending(f"partitions {late} do not") if late else True

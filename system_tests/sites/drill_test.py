@@ -37,6 +37,7 @@ SETTINGS = {"replica.lag.time.max.ms": 6000, "offsets.topic.num.partitions": 1}
 # The third controller is active during "cut". The other cuts find the controller that the last election chose.
 FAILURES = ("killed autopilot", "dead b", "cut", "dead a", "cut b to a", "cut a to b", "dead third controller")
 DEFAULT_CYCLES = 1
+RATE = 25  # records per second and partition
 
 
 class Drill(RackTest):
@@ -48,7 +49,7 @@ class Drill(RackTest):
         cycles = int(self.test_context.globals.get("cycles", DEFAULT_CYCLES))
         spec = self.spec("a:2,b:2,w:0", controllers=3, backend="netns", profile="kafka-defaults", settings=SETTINGS)
         with self.racks(spec, [*outages.ALLOWED, *RESTARTS], shared=False) as kafka, ExitStack() as stack:
-            self.kafka, self.writers = kafka, Writers(self, kafka, {"request.timeout.ms": "2000"})
+            self.kafka, self.writers = kafka, Writers(self, kafka, {"request.timeout.ms": "2000"}, RATE)
             self.sites = {site: Operator(kafka, f"{site}1") for site in "ab"}
             self.topics(kafka).create(OFFSETS, ASSIGNMENT[:1], cleanup_policy="compact", **TWO_RACKS)
             for topic in (SELECTED, STRICT):
@@ -80,7 +81,7 @@ class Drill(RackTest):
                 wait_for("writes to be rejected", lambda: is_rejecting(self.kafka), SECONDS, every=0.2)
                 rejected_ns = time.time_ns()
                 self.writers.wait_writable(SELECTED)
-                alone = self.writers.records(SELECTED).due(began_ns).ok
+                alone = self.writers.records(SELECTED, began_ns).ok
                 first = [min(r["done_ns"] for r in alone if r["partition"] == p) for p in range(len(ASSIGNMENT))]
                 result["seconds"] = round((max(first) - rejected_ns) / 1e9, 1)
                 result["leaders"] = sorted(
@@ -90,8 +91,8 @@ class Drill(RackTest):
                     self.wait_min_racks(OFFSETS, 1)
                 if failure == "killed autopilot":
                     self.restart_autopilots()
-                alone = self.writers.records(SELECTED).due(began_ns).ok
-                assert not self.writers.records(STRICT).due(began_ns).ok, f"{STRICT} acknowledged in one site"
+                alone = self.writers.records(SELECTED, began_ns).ok
+                assert not self.writers.records(STRICT, began_ns).ok, f"{STRICT} acknowledged in one site"
         self.wait_normal()
         self.expect_in_ledger(alone)
         return result | {"records in one site": len(alone)}
