@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
+from harness.cluster.disk_image import obstacle
 from harness.common.errors import usage_error
 from harness.common.paths import project_root
 from harness.common.seeds import first_seed
@@ -83,6 +84,7 @@ ANALYSIS = ("spark_analysis", "yaml_input", "rackspan_compat", "harness/run_fold
 CODE = ("harness", "system_tests", "spark_analysis", "yaml_input", "rackspan_compat", "kafka-patch/kpatch")
 HARNESS_TESTS = ("harness/tests", "system_tests/tests")
 PATCH_TESTS = "kafka-patch/kpatch/tests"
+_DRILL = "system_tests/sites/drill_test.py"
 _INSTALLATION = "harness/tests/installation"
 _COMMAND = str(project_root() / "rackspan")
 
@@ -151,10 +153,13 @@ def _cluster_stages(folder: Path, full: bool) -> list[ListedStage]:
 
 
 def _long_stages(folder: Path) -> list[ListedStage]:
-    """Builds and installations from scratch, which only --full runs."""
+    """Campaigns, and builds and installations from scratch, which only --full runs."""
     reports = folder / "reports"
     slow = ("-m", "slow and not documents")
+    beside_stock = (_COMMAND, "soak", "--against", "stock", "--seed", str(first_seed() + 1))
     stages = [
+        ListedStage("differential campaign", HARNESS, lambda: (*beside_stock, "--out", str(reports / "differential"))),
+        system_stage("two-site drill", ["--global", "cycles=20", _DRILL], folder / "drill"),
         pytest_stage(COMPILED, KAFKA, reports, PATCH_TESTS, "-m", "slow"),
         _rackspan("other bases", (*KAFKA, "harness"), folder / "bases" / "system", "verify-base", "--results"),
         pytest_stage(CLEAN_ROOT, (*KAFKA, "harness"), reports, "harness/tests", f"--ignore={_INSTALLATION}", *slow),
@@ -251,7 +256,8 @@ def _soak(out: Path, full: bool) -> Sequence[str]:
         "minimum_degraded:outage,minimum_restored:recovery,minimum_expired:outage,"
     ) + ("cut:rack,cut_one_way,stagger" if backend == "netns" else "pause:rack,pause:controller,change_config")
     short = ("--cycles", "4", "--faults-per-cycle", "5", "--rate", "20", "--saturate", "0", "--faults", faults)
-    cycles = ("--cycles", "24", "--faults-per-cycle", "2") if full else short
+    disks = () if obstacle("ext4") or obstacle("xfs") else ("--disks", "ext4,xfs")
+    cycles = ("--cycles", "24", "--faults-per-cycle", "2", *disks) if full else short
     return (_COMMAND, "soak", "--seed", str(first_seed() + 1), *cycles, "--backend", backend, "--out", str(out))
 
 

@@ -46,7 +46,7 @@ ELSEWHERE = {
     "gradle benchmark": "test_documents runs it with fewer rounds, from kafka-patch/README.md",
     "./rackspan run": "main job",
     "./rackspan verify-stock": "upstream tests",
-    "./rackspan soak --against stock --seed 1": "test_differential_cluster.py plays one draw",
+    "./rackspan soak --against stock --seed 1": "differential campaign",
     "./rackspan verify-base": "other bases",
     "gradle testPatch": "JUnit tests of the patches",
     "gradle models": "patch tool",

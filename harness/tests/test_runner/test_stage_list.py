@@ -29,6 +29,7 @@ from harness.test_runner.stage_list import (
 from harness.test_runner.test_stages import Stage
 
 LONG = {"tool chain and reproducible build", "other bases", "package in a clean root", "installed wheel"}
+LONG |= {"differential campaign", "two-site drill"}
 
 
 def names(full: bool, *chosen: str) -> list[str]:
