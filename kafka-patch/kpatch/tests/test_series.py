@@ -93,5 +93,5 @@ def test_series_names_exactly_the_files(tmp_path: Path) -> None:
 def test_the_readme_lists_exactly_the_patches_of_the_series() -> None:
     folder = paths.PROJECT / "kafka-patch"
     section = (folder / "README.md").read_text(encoding="utf-8").partition("## The patches")[2].partition("\n## ")[0]
-    listed = re.findall(r"^\| `([\w-]+)` \|", section, re.MULTILINE)
+    listed = re.findall(r"`([\w-]+)`", section)
     assert sorted(f"{name}.patch" for name in listed) == sorted((folder / "patches" / "series").read_text().split())
