@@ -52,6 +52,20 @@ final class VerifierTest {
         }
     }
 
+    @Test
+    @Timeout(60)
+    void anUnreachableBrokerIsNotWaitedFor() throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            Node node = new Node(1, silent.getInetAddress().getHostAddress(), silent.getLocalPort());
+            var config = new AdminClientConfig(Map.of("bootstrap.servers", node.host() + ":" + node.port()));
+            Verifier verifier = new Verifier(Map.of(1, node),
+                () -> ClientUtils.createChannelBuilder(config, Time.SYSTEM, new LogContext()), 600_000, Long.MAX_VALUE);
+            verifier.skip(Set.of(node));
+            Target target = new Target(ORDERS, 1, List.of(1), List.of(1), ThreeReplicas.COMPACTED, 1000);
+            assertEquals(Set.of(1), verifier.verify(List.of(target), __ -> { }).get(0).unchecked().keySet());
+        }
+    }
+
     private PartitionData fetchAfterThrottle(PartitionData data) throws IOException {
         var responses = List.of(new FetchResponseData().setThrottleTimeMs(700), new FetchResponseData()
             .setResponses(List.of(new FetchableTopicResponse().setPartitions(List.of(data))))).iterator();

@@ -52,6 +52,11 @@ final class Connection implements AutoCloseable {
         }
     }
 
+    /** Chooses a broker for requests that need no controller. */
+    void routeToAny() throws InterruptedException {
+        route.choose(search.findAny());
+    }
+
     @Override
     public void close() {
         admin.close(Duration.ZERO); // Requests that are still unanswered must not delay the exit.

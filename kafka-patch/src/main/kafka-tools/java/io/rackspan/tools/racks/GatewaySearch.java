@@ -75,7 +75,13 @@ final class GatewaySearch implements AutoCloseable {
      * @throws TimeoutException  if no broker responds
      */
     Node find() throws InterruptedException {
-        gateway = new Round().run();
+        gateway = new Round().run(true);
+        return gateway;
+    }
+
+    /** Takes the first broker that responds, whether or not it reaches a controller. */
+    Node findAny() throws InterruptedException {
+        gateway = new Round().run(false);
         return gateway;
     }
 
@@ -88,13 +94,16 @@ final class GatewaySearch implements AutoCloseable {
         private Node stale;
         private long elapsedMs;
 
-        Node run() throws InterruptedException {
+        Node run(boolean needsController) throws InterruptedException {
             long withoutControllerMs = 0;
             boolean hasTriedPorts = false;
             while (current == null) {
                 long stepMs = step();
                 Optional<Node> responding = brokers.values().stream().filter(this::responds).findFirst();
                 if (responding.isPresent()) {
+                    if (!needsController) {
+                        return responding.get();
+                    }
                     withoutControllerMs += stepMs;
                 } else if (elapsedMs >= timeoutMs) {
                     throw new TimeoutException("No response from " + addresses());

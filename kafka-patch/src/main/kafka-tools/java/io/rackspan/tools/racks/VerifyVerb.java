@@ -22,7 +22,6 @@ import io.rackspan.tools.verify.Verifier;
 import net.sourceforge.argparse4j.impl.Arguments;
 import net.sourceforge.argparse4j.inf.ArgumentParser;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -73,16 +72,11 @@ final class VerifyVerb implements Verb {
         int timeoutMs = config.originals().containsKey(timeout) ? config.getInt(timeout)
             : Math.min(DEFAULT_TIMEOUT_MS, config.getInt(AdminClientConfig.DEFAULT_API_TIMEOUT_MS_CONFIG));
         Map<Integer, Node> brokers = new HashMap<>();
-        List<Target> targets;
-        // The shared client would need a controller to avoid a silent broker.
-        Admin admin = Admin.create(config.originals(Map.of(timeout, timeoutMs)));
-        try {
-            targets = targets(admin, call, brokers);
-        } finally {
-            admin.close(Duration.ZERO);
-        }
+        call.connection().routeToAny();
+        List<Target> targets = targets(call.admin(), call, brokers);
         Verifier verifier = new Verifier(brokers,
             () -> ClientUtils.createChannelBuilder(config, Time.SYSTEM, new LogContext()), timeoutMs, throttle);
+        verifier.skip(Ports.unreachable(brokers.values()));
         long began = Time.SYSTEM.hiResClockMs();
         List<Result> results = verifier.verify(targets, done -> System.err.println("Verified " + done + " of "
             + Report.count(targets.size(), "partition") + "; read " + VerifyReport.size(verifier.bytesRead()) + "."));

@@ -13,8 +13,10 @@ import io.rackspan.common.BlockingClient;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionService;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
@@ -36,6 +38,7 @@ public final class Verifier {
     private final Time time = Time.SYSTEM;
     private final Backoff silent = new Backoff(time);
     private final AtomicLong bytesRead = new AtomicLong();
+    private final Set<Node> unreachable = new HashSet<>();
     private final Map<Integer, Node> brokers;
     private final Supplier<ChannelBuilder> channels;
     private final PartitionCheck.Shared shared;
@@ -47,6 +50,11 @@ public final class Verifier {
         this.channels = channels;
         shared = new PartitionCheck.Shared(time, timeoutMs, MissingKeys.MAX_KEYS, new Backoff(time));
         throttler = new Throttler(bytesPerSecond, 0, "verify-io", "bytes", time);
+    }
+
+    /** Leaves the replicas of brokers behind a cut link unchecked, without a wait. Call it before {@link #verify}. */
+    public void skip(Set<Node> nodes) {
+        unreachable.addAll(nodes);
     }
 
     public long bytesRead() {
@@ -105,6 +113,9 @@ public final class Verifier {
         Node node = brokers.get(broker);
         if (node == null) {
             throw new IOException("the broker is not running");
+        }
+        if (unreachable.contains(node)) {
+            throw new IOException("this host cannot reach " + node.host() + ":" + node.port());
         }
         IOException failure = null;
         for (int attempt = 0; attempt < 2 && !silent.isActive(broker); attempt++) {
