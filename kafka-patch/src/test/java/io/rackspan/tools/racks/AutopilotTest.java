@@ -43,6 +43,8 @@ final class AutopilotTest {
     private static final String LEADERS = "leaders: [{topics: ['.*'], racks: [b, a], returnAfter: 20s}]\n";
     private static final String OFFSETS = "__consumer_offsets";
     private static final List<Integer> ALL = List.of(1, 3, 2, 4);
+    private static final List<Integer> LED_IN_B = List.of(3, 1, 4, 2);
+    private static final Reach B_IS_CUT_OFF = new Reach(List.of(3, 4), List.of(3, 4));
 
     @TempDir
     Path folder;
@@ -53,6 +55,7 @@ final class AutopilotTest {
     private final Map<Autopilot, DecisionLog> running = new LinkedHashMap<>();
     private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
     private String racks = "aabb";
+    private Reach reach = Reach.ALL;
     private long nowMs;
 
     private Policy policy(String text) throws Exception {
@@ -87,7 +90,7 @@ final class AutopilotTest {
         Config defaults =
             new Config(cluster.marked.stream().map(id -> new ConfigEntry("rackspan.drained." + id, null)).toList());
         return new ClusterReader.Snapshot(Views.of(3, true, racks, List.of(new Voter(9, "w", true)), topics), List.of(),
-            Reach.ALL, cluster.reassigning, defaults, nowMs);
+            reach, cluster.reassigning, defaults, nowMs);
     }
 
     private void run(int seconds) throws Exception {
@@ -181,6 +184,69 @@ final class AutopilotTest {
         run(11);
         assertEquals("3 [2, 1, 3, 4]", cluster.describe("orders"));
         assertEquals(List.of("DEGRADE orders"), changes);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"site: a, 3", "'site: a, minInsyncReplicas: 1', 1"})
+    void leadersCrossTheCutOnlyIfTheSiteCanAcceptWrites(String settings, int preferred) throws Exception {
+        racks = "aAbb";
+        cluster.partitions.put("orders", new Partition(0, 3, LED_IN_B, List.of(3, 4), List.of(1), List.of()));
+        start(DEGRADE.replace("site: a", settings), false);
+        run(11);
+        assertEquals(preferred, cluster.partitions.get("orders").replicas().get(0));
+        assertEquals(List.of("DEGRADE orders"), changes);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 2", "3, 4"})
+    void leadersThatGetNoWritesCrossTheCutToo(int one, int other) throws Exception {
+        List.of("orders-idle", "orders-manual", "payments", OFFSETS).forEach(topic -> cluster.put(topic, LED_IN_B));
+        cluster.put("orders", ALL, 1, 2);
+        degrades.put("orders-manual", now("to=1,for=125s,reason=mine"));
+        reach = new Reach(List.of(one, other), List.of(one, other));
+        start(DEGRADE, false);
+        run(5);
+        assertEquals(Map.of(1, 1L, 3, 4L), leaders());
+        run(10);
+        assertEquals(List.of("orders-manual", "payments"),
+            cluster.partitions.keySet().stream().filter(name -> cluster.partitions.get(name).leader() > 2).toList());
+        assertEquals(List.of("DEGRADE orders"), changes);
+    }
+
+    @Test
+    void aCutDuringADegradeMovesTheLeadersAtOnce() throws Exception {
+        cluster.put("orders", LED_IN_B);
+        degrades.put("orders", now("to=1,for=15s,reason=autopilot: rack b is down"));
+        reach = B_IS_CUT_OFF;
+        start(DEGRADE, false);
+        run(1);
+        assertEquals(Map.of(1, 1L), leaders());
+    }
+
+    @Test
+    void aDeadSiteOneCutOffBrokerAndShortCutsMoveNothing() throws Exception {
+        cluster.put("orders", LED_IN_B);
+        cluster.changesUntilInterrupt = 0;
+        start(DEGRADE, false);
+        for (Reach each : List.of(new Reach(List.of(1, 2), List.of()), new Reach(List.of(3), List.of(3)))) {
+            reach = each;
+            run(20);
+            reach = B_IS_CUT_OFF;
+            run(5);
+        }
+        assertEquals(List.of(), changes);
+    }
+
+    @Test
+    void aHostThatAloneIsCutOffReturnsToTheLeaderRules() throws Exception {
+        cluster.put("orders", LED_IN_B);
+        reach = B_IS_CUT_OFF;
+        start(DEGRADE + LEADERS, false);
+        run(15);
+        cluster.changesUntilInterrupt = 0;
+        run(60);
+        assertEquals(Map.of(3, 1L), leaders());
+        assertEquals(List.of(), changes);
     }
 
     @Test

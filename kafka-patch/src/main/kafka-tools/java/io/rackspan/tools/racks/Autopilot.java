@@ -11,6 +11,7 @@ import io.rackspan.tools.racks.DrainPlan.Step;
 import io.rackspan.tools.racks.LeaderPlan.Goal;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -73,8 +74,8 @@ final class Autopilot {
         ClusterView view = snapshot.view();
         policy.unused(view.topics().keySet())
             .forEach(pattern -> log.add("skip", "", "no topic matches the pattern '" + pattern + "'"));
-        DegradePlan.Result plan = degrades.decide(view, nowMs, snapshot.nowMs());
-        Map<Boolean, List<Step>> steps = steps(snapshot, plan.sites(), nowMs).stream()
+        DegradePlan.Result plan = degrades.decide(view, snapshot.reach(), nowMs, snapshot.nowMs());
+        Map<Boolean, List<Step>> steps = steps(snapshot, plan, nowMs).stream()
             .collect(Collectors.partitioningBy(step -> plan.sites().containsKey(step.id().topic())));
         move(view, steps.get(true), "continues while the link is cut");
         change(plan.decisions());
@@ -87,7 +88,8 @@ final class Autopilot {
             || plan.decisions().stream().anyMatch(decision -> decision.action() == Action.WAIT);
     }
 
-    private List<Step> steps(ClusterReader.Snapshot snapshot, Map<String, String> sites, long nowMs) {
+    private List<Step> steps(ClusterReader.Snapshot snapshot, DegradePlan.Result plan, long nowMs) {
+        Map<String, String> sites = plan.sites();
         SortedMap<String, Goal> goals = new TreeMap<>();
         snapshot.view().topics().forEach((name, topic) -> {
             Optional<Policy.LeaderRule> rule = policy.leadersOf(name);
@@ -116,7 +118,11 @@ final class Autopilot {
         }
         snapshot.reassigning().stream().filter(id -> goals.containsKey(id.topic()))
             .forEach(id -> log.add("skip", id.toString(), DrainPlan.Blocker.REASSIGNING.text));
-        return leaders.steps(snapshot.view(), goals, snapshot.reassigning(), drained, nowMs);
+        plan.staying().forEach(id -> log.add("skip", id.toString(),
+            "the policy's site has too few running replicas to accept writes, so the leader stays"));
+        Set<TopicPartition> frozen = new HashSet<>(snapshot.reassigning());
+        frozen.addAll(plan.staying());
+        return leaders.steps(snapshot.view(), goals, frozen, drained, nowMs);
     }
 
     private void change(List<Decision> decisions) throws ExecutionException, InterruptedException {

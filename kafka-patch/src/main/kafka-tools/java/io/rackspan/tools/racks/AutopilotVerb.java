@@ -56,7 +56,10 @@ final class AutopilotVerb implements Verb {
         Long lastMs = null;
         while (true) {
             try {
-                ClusterReader.Snapshot snapshot = QuorumWatch.run(call.connection()::route, reader::read);
+                ClusterReader.Snapshot snapshot = QuorumWatch.run(call.connection()::route, gateway -> {
+                    Reach reach = reach(call, policy);
+                    return reader.read(gateway).with(reach);
+                });
                 long nowMs = Time.SYSTEM.hiResClockMs();
                 if (lastMs == null) {
                     policy.check(snapshot.view());
@@ -80,6 +83,12 @@ final class AutopilotVerb implements Verb {
             }
             Thread.sleep(PAUSE_MS);
         }
+    }
+
+    /** Only a rule with a site has to know of a cut link. */
+    private static Reach reach(Invocation call, Policy policy) throws ExecutionException, InterruptedException {
+        return policy.degrades().stream().allMatch(rule -> rule.site() == null) ? Reach.ALL
+            : call.connection().brokerSettings().recentReach(List.copyOf(call.admin().describeCluster().nodes().get()));
     }
 
     /**

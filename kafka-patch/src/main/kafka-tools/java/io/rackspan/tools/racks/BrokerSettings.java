@@ -7,6 +7,7 @@ import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.NetworkException;
+import org.apache.kafka.common.utils.KafkaThread;
 import org.apache.kafka.common.utils.Time;
 
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.function.Predicate;
 
 /**
@@ -53,6 +55,8 @@ final class BrokerSettings {
     private final Network network;
     private final Time time;
     private final Map<Node, Long> unreachableUntilMs = new ConcurrentHashMap<>();
+    private FutureTask<Set<Node>> portTest;
+    private Set<Node> lastUnreachable;
 
     BrokerSettings(Admin admin, Network network, Time time) {
         this.admin = admin;
@@ -95,12 +99,29 @@ final class BrokerSettings {
                 .containsAll(ClusterReader.ids(silent))) {
             throw new NetworkException("A broker went down while the cluster was being read. Run the command again");
         }
-        List<Node> unreachable = silent.stream().filter(unreachableUntilMs::containsKey).toList();
+        return heardByController(silent.stream().filter(unreachableUntilMs::containsKey).toList());
+    }
+
+    private List<Node> heardByController(List<Node> unreachable) throws ExecutionException, InterruptedException {
         if (unreachable.isEmpty()) {
             return unreachable;
         }
         QuorumInfo quorum = admin.describeMetadataQuorum().quorumInfo().get();
         return unreachable.stream().filter(broker -> ClusterReader.hasFetched(quorum, broker.id(), HEARD_MS)).toList();
+    }
+
+    /**
+     * The brokers that are behind a cut link, according to the latest test of their ports. The tests run in the
+     * background, and only the first one is waited for.
+     */
+    synchronized Reach recentReach(List<Node> brokers) throws ExecutionException, InterruptedException {
+        if (portTest == null || portTest.isDone()) {
+            lastUnreachable = portTest == null ? network.unreachable(brokers) : portTest.get();
+            portTest = new FutureTask<>(() -> network.unreachable(brokers));
+            KafkaThread.daemon("port-test", portTest).start();
+        }
+        List<Node> silent = brokers.stream().filter(lastUnreachable::contains).toList();
+        return new Reach(ClusterReader.ids(silent), ClusterReader.ids(heardByController(silent)));
     }
 
     private static ConfigResource resource(Node broker) {

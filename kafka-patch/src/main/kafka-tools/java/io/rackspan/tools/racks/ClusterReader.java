@@ -77,7 +77,12 @@ final class ClusterReader {
      * @param nowMs      the time of the active controller
      */
     record Snapshot(ClusterView view, List<String> unenforced, Reach reach, Set<TopicPartition> reassigning,
-                    Config clusterDefaults, long nowMs) { }
+                    Config clusterDefaults, long nowMs) {
+
+        Snapshot with(Reach other) {
+            return new Snapshot(view, unenforced, other, reassigning, clusterDefaults, nowMs);
+        }
+    }
 
     private final Admin admin;
     private final BrokerSettings brokerSettings;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks;
 
+import org.apache.kafka.common.TopicPartition;
+
 import io.rackspan.common.Degrade;
 import io.rackspan.metadata.InternalTopics;
 import io.rackspan.prediction.ClusterView;
@@ -11,33 +13,45 @@ import io.rackspan.tools.racks.Policy.DegradeRule;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Decides which topics an autopilot degrades, renews and restores. Its only state is how long it has seen each topic
- * reject writes or be in sync, so a restart can delay a decision but not change it.
+ * reject writes or be in sync, and a link be cut, so a restart can delay a decision but not change it.
  */
 final class DegradePlan {
 
     /** Starts the reason of an autopilot's degrade. Any other degrade is an operator's. */
     static final String MARK = "autopilot: ";
 
+    /** Only this host may be cut off, so it must not keep undoing the leader rules of another autopilot. */
+    private static final int UNCONFIRMED_MOVES = 3;
+
     enum Action { WAIT, SKIP, DEGRADE, RENEW, RESTORE }
 
     /** @param value the new value of the degrade setting for DEGRADE and RENEW, otherwise null */
     record Decision(Topic topic, Action action, String reason, String value) { }
 
-    /** @param sites the topics whose leaders have to cross a cut link before their degrade, with the rack to go to */
-    record Result(List<Decision> decisions, Map<String, String> sites) { }
+    /**
+     * @param sites   the topics whose leaders have to cross a cut link before their degrade, with the rack to go to
+     * @param staying those of their partitions that could not accept writes there
+     */
+    record Result(List<Decision> decisions, Map<String, String> sites, Set<TopicPartition> staying) { }
 
     private enum Condition { REJECTING, DEGRADED, RECOVERED }
 
     private record Observed(Condition condition, long sinceMs) { }
 
     private final Policy policy;
+    private final Map<String, Integer> unconfirmedMoves = new HashMap<>();
     private Map<String, Observed> observed = Map.of();
+    private List<String> cutOffRacks = List.of();
+    private long cutSinceMs;
 
     DegradePlan(Policy policy) {
         this.policy = policy;
@@ -50,13 +64,20 @@ final class DegradePlan {
     /** Starts all periods again, because the cluster could not be watched. */
     void forget() {
         observed = Map.of();
+        cutOffRacks = List.of();
     }
 
     /**
      * @param nowMs        a monotonic time
      * @param controllerMs the time by which the controller ends degrades
      */
-    Result decide(ClusterView view, long nowMs, long controllerMs) {
+    Result decide(ClusterView view, Reach reach, long nowMs, long controllerMs) {
+        List<String> cutOff = new Outage(view, List.of(), reach).cutOffRacks();
+        if (!cutOff.equals(cutOffRacks)) {
+            cutOffRacks = cutOff;
+            cutSinceMs = nowMs;
+            unconfirmedMoves.clear();
+        }
         Pass pass = new Pass(view, nowMs, controllerMs);
         List<Topic> internal = new ArrayList<>();
         for (Topic topic : view.topics().values()) {
@@ -74,7 +95,7 @@ final class DegradePlan {
     private final class Pass {
 
         private final Map<String, Observed> seen = new HashMap<>();
-        private final Result result = new Result(new ArrayList<>(), new HashMap<>());
+        private final Result result = new Result(new ArrayList<>(), new HashMap<>(), new HashSet<>());
         private final ClusterView view;
         private final long nowMs;
         private final long controllerMs;
@@ -98,6 +119,7 @@ final class DegradePlan {
             }
             List<Partition> rejecting = rejecting(topic);
             if (rejecting.isEmpty()) {
+                moveUnconfirmed(topic, rule);
                 return;
             }
             long forMs = observe(topic, degrade == null ? Condition.REJECTING : Condition.DEGRADED);
@@ -128,7 +150,9 @@ final class DegradePlan {
             } else if (needed != null) {
                 List<Partition> rejecting = rejecting(topic);
                 DegradeRule rule = own.orElse(needed);
-                if (!rejecting.isEmpty() && mayDegrade(topic, rule, rejecting)) {
+                if (rejecting.isEmpty()) {
+                    moveUnconfirmed(topic, rule);
+                } else if (mayDegrade(topic, rule, rejecting)) {
                     move(topic, rule, rejecting);
                     if (degrading != null) {
                         degrade(topic, rule, "degraded topics need it, and it rejects writes");
@@ -143,10 +167,9 @@ final class DegradePlan {
                 return false;
             }
             Impact minimums = new Impact(view, topic, List.of());
-            int replicas = rule.replicas() == null ? Integer.MAX_VALUE : rule.replicas();
             boolean helps = rejecting.stream().anyMatch(partition ->
                 view.span(partition.isr()) >= Math.min(rule.racks(), minimums.requiredRacks(partition))
-                    && partition.isr().size() >= Math.min(replicas, minimums.requiredReplicas(partition)));
+                    && partition.isr().size() >= requiredReplicas(topic, rule, partition));
             if (!helps) {
                 add(topic, Action.SKIP, "writes would be rejected with the policy's minimums too", null);
             }
@@ -158,9 +181,55 @@ final class DegradePlan {
             boolean isCut = rule.site() != null && rejecting.stream().anyMatch(partition ->
                 view.span(partition.replicas().stream().filter(view::isAlive).toList()) > view.span(partition.isr()));
             if (isCut) {
-                result.sites.put(topic.name(), rule.site());
+                moveToSite(topic, rule);
             }
             return isCut;
+        }
+
+        /**
+         * Acts on a cut that this host sees and the ISR does not show. A leader that its clients cannot reach gets no
+         * writes, so it keeps its ISR. If the link is really cut, the election shrinks the ISR and a degrade follows.
+         */
+        private void moveUnconfirmed(Topic topic, DegradeRule rule) {
+            Degrade degrade = DegradeVerb.of(topic);
+            if (cutOffRacks.size() != 1 || rule.site() == null || degrade != null && !isAutomatic(degrade)) {
+                return;
+            }
+            if (view.declaredMinRacks(topic) <= rule.racks()
+                    || topic.partitions().stream().noneMatch(partition -> isLedAcrossCut(partition, rule.site()))) {
+                return;
+            }
+            // Under a degrade, the other site would soon continue alone.
+            if (degrade == null && nowMs - cutSinceMs < rule.afterMs() / 2) {
+                add(topic, Action.WAIT, "the link to " + Outage.racks(cutOffRacks) + " is cut", null);
+            } else if (unconfirmedMoves.merge(topic.name(), 1, Integer::sum) <= UNCONFIRMED_MOVES) {
+                add(topic, Action.WAIT, "its leaders have to cross the cut link first", null);
+                moveToSite(topic, rule);
+            }
+        }
+
+        private boolean isLedAcrossCut(Partition partition, String site) {
+            Set<String> racks = view.racksOf(partition.isr());
+            return racks.size() == 2 && racks.contains(site) && racks.containsAll(cutOffRacks)
+                && partition.leader() >= 0 && !site.equals(view.rackOf(partition.leader()));
+        }
+
+        private void moveToSite(Topic topic, DegradeRule rule) {
+            result.sites.put(topic.name(), rule.site());
+            for (Partition partition : topic.partitions()) {
+                String rack = view.rackOf(partition.leader());
+                long others = partition.replicas().stream()
+                    .filter(replica -> view.isAlive(replica) && !Objects.equals(rack, view.rackOf(replica))).count();
+                if (!rule.site().equals(rack) && others < requiredReplicas(topic, rule, partition)) {
+                    result.staying.add(new TopicPartition(topic.name(), partition.index()));
+                }
+            }
+        }
+
+        /** The replicas that must be in sync under the rule's degrade. */
+        private int requiredReplicas(Topic topic, DegradeRule rule, Partition partition) {
+            return Math.min(Objects.requireNonNullElse(rule.replicas(), Integer.MAX_VALUE),
+                new Impact(view, topic, List.of()).requiredReplicas(partition));
         }
 
         private void degrade(Topic topic, DegradeRule rule, String why) {
@@ -174,6 +243,7 @@ final class DegradePlan {
         }
 
         private void maintain(Topic topic, DegradeRule rule, Degrade degrade) {
+            moveUnconfirmed(topic, rule);
             boolean isInSync = rejecting(topic).isEmpty()
                 && topic.partitions().stream().allMatch(partition -> partition.leader() >= 0);
             long forMs = observe(topic, isInSync ? Condition.RECOVERED : Condition.DEGRADED);
