@@ -8,11 +8,13 @@ import os
 import shutil
 import struct
 import subprocess
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Literal
 
 from harness.common.errors import RackspanError, environment_error
+from harness.common.wait import WaitTimeout, wait_for
 
 FileSystem = Literal["ext4", "xfs"]
 
@@ -21,6 +23,7 @@ BYTES = 8 * 1024**3  # of a sparse file
 _BALLAST = "rackspan-ballast"
 _FREEZE, _THAW, _SHUTDOWN = 0xC0045877, 0xC0045878, 0x8004587D  # ext4 and XFS share these ioctls
 _WITHOUT_FLUSH = 2
+_BUSY_SECONDS = 10
 _SYS_ADMIN = 1 << 21
 
 
@@ -84,7 +87,14 @@ class DiskImage:
         """Unmounts the image if it is mounted, which also frees its loop device. The node must have ended."""
         if self._device():
             self.thaw()
-            _run("umount", self.directory)
+            # The threads of a killed JVM keep its files open for a moment after its process has gone.
+            with suppress(WaitTimeout):
+                wait_for(f"{self.directory} to be unused", self._try_unmount, _BUSY_SECONDS)
+                return
+            _run("umount", self.directory)  # for its error
+
+    def _try_unmount(self) -> bool:
+        return subprocess.run(["umount", self.directory], capture_output=True, check=False).returncode == 0
 
     def freeze(self) -> None:
         """Blocks every write. A blocked process cannot even be killed before `thaw`."""

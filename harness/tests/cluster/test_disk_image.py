@@ -74,3 +74,13 @@ def test_a_directory_without_its_image_gets_no_request(tmp_path: Path, monkeypat
     for inject in (DiskImage.fail, DiskImage.freeze, DiskImage.fill):
         with pytest.raises(RackspanError, match="is not mounted"):
             inject(DiskImage(tmp_path / "data"))
+
+
+@pytest.mark.variant
+def test_unmounting_waits_for_a_file_that_is_still_open(image: DiskImage) -> None:
+    with ThreadPoolExecutor() as pool, (image.directory / "log").open() as log:
+        unmounting = pool.submit(image.unmount)
+        assert wait([unmounting], timeout=1).not_done
+        log.close()
+        unmounting.result(STUCK)
+    assert not image.directory.is_mount()
