@@ -32,6 +32,11 @@ def electable_set(kafka: KafkaRacks, topic: str) -> ElectableSet:
     return ElectableSet(_ids(members), _ids(unclean))
 
 
+def topics_with_set(kafka: KafkaRacks) -> set[str]:
+    """The topics that have an electable set now."""
+    return set(re.findall(r"Topic: (\S+).*Electable: \d", kafka.tool("kafka-topics.sh", "--describe")))
+
+
 def choose_leader(kafka: KafkaRacks, topic: str, broker: int, seconds: float) -> None:
     """Elects a leader that may lack records: the wanted one is put first in the assignment, which moves nothing.
 

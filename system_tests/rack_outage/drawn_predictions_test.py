@@ -30,6 +30,7 @@ from system_tests.lib.drawn_losses import (
     suffers,
     touched,
 )
+from system_tests.lib.electable_set import topics_with_set
 from system_tests.lib.kafka_racks import ask
 from system_tests.lib.taken_away import brokers_away
 
@@ -147,6 +148,7 @@ class DrawnPredictions(RackTest):
 
     def lost(self, play: Play, loss: DrawnLoss, name: str) -> None:
         """Asks what-if for each topic, then kills the brokers."""
+        had_set = topics_with_set(play.kafka)
         _, answer = ask(play.kafka, "what-if", "--lose", loss.what)
         (scenario,) = answer["scenarios"]
         assert set(scenario["lost"]["brokers"]) >= loss.brokers, scenario
@@ -155,9 +157,11 @@ class DrawnPredictions(RackTest):
                 topic = predicted["topic"]
                 now = partition(play.kafka, topic)
                 text = f"{play.drawn}, {loss}: {predicted}, observed {now}"
-                assert predicted["leader"] == now.leader, text
+                # An idle electable set can end between the question and the loss. More replicas may then lead.
+                is_outdated = predicted["leader"] != now.leader
+                assert not is_outdated or topic in had_set - topics_with_set(play.kafka), text
                 served = now.leader >= 0
-                assert not served or set(predicted["isr"]) == set(now.isr), text
+                assert is_outdated or not served or set(predicted["isr"]) == set(now.isr), text
                 play.answers.evaluate(predicted["readable"], served, f"readable: {text}")
                 play.answers.evaluate(predicted["electable"], served, f"electable: {text}")
                 assert predicted["safe"]["acksAll"] == "yes", text
@@ -168,7 +172,7 @@ class DrawnPredictions(RackTest):
                     play.answers.evaluate(
                         predicted["writable"][key], not error, f"{key} ended with {error or 'OK'}: {text}"
                     )
-                    if served and predicted["writable"][key] != "unknown":
+                    if served and not is_outdated and predicted["writable"][key] != "unknown":
                         assert predicted["refusal"] == (error or None), f"{key} ended with {error or 'OK'}: {text}"
 
     def stopped(self, play: Play, loss: DrawnLoss, name: str) -> None:
