@@ -25,6 +25,7 @@ import scala.Tuple2;
  * <li>Only a follower that makes no progress is stalled. A slow one slows the producers, as in Kafka.</li>
  * <li>The high watermark does not wait for a removed follower while it {@linkplain FollowerLag#isLagging lags}.</li>
  * <li>It rejoins as soon as it has reached the high watermark.</li>
+ * <li>The high watermark does not wait for a replica outside the ISR that a throttle has stopped.</li>
  * <li>If the ISR becomes insufficient, but would suffice with the removed followers, writes wait instead of failing.
  *     They are acknowledged only by a sufficient ISR, as always.</li>
  * </ul>
@@ -140,7 +141,7 @@ public final class EarlyRemovalGate {
         WatchedFollower follower = find(id);
         if (follower != null) {
             follower.lag.fetched(watch.clockMs());
-            if (follower.lag.isLagging()) {
+            if (hasAdvanced && follower.resume() || follower.lag.isLagging()) {
                 wake();
             }
         }
@@ -168,10 +169,11 @@ public final class EarlyRemovalGate {
         if (log != null) {
             updatePhases();
             for (WatchedFollower follower : followers) {
-                boolean wasLagging = follower.lag.isLagging();
+                boolean wasAwaited = follower.isWorthWaitingFor();
                 needsRound |= observe(follower, log);
+                needsRound |= follower.observeThrottle(mayBeThrottled(follower.id, log), end(follower.id));
                 // The high watermark may have been waiting for it to rejoin
-                isDue |= !wasLagging && follower.lag.isLagging() && !isMember(follower.id);
+                isDue |= wasAwaited && !follower.isWorthWaitingFor() && !isMember(follower.id);
             }
             boolean hasProposal = !returning().isEmpty() || !stalled().isEmpty();
             needsRound |= hasProposal;
@@ -181,6 +183,13 @@ public final class EarlyRemovalGate {
             wake();
         }
         return isDue;
+    }
+
+    /** A leader cannot see whether a follower's quota is exceeded, so any throttle on the topic counts. */
+    private boolean mayBeThrottled(int id, UnifiedLog log) {
+        boolean hasThrottle = !log.config().leaderReplicationThrottledReplicas.isEmpty()
+            || !log.config().followerReplicationThrottledReplicas.isEmpty();
+        return hasThrottle && !isMember(id) && end(id) < log.logEndOffset();
     }
 
     /** Returns true if the follower needs another round. One that is removed and overdue is woken by its fetch. */
@@ -272,7 +281,7 @@ public final class EarlyRemovalGate {
     /** False if the high watermark must not wait for this follower, which is outside the ISR, to join it. */
     public boolean isWorthWaitingFor(int id) {
         WatchedFollower follower = find(id);
-        return follower == null || follower.phase() == Phase.ORDINARY || !follower.lag.isLagging();
+        return follower == null || follower.isWorthWaitingFor();
     }
 
     /** True if a write has to be appended although the ISR is insufficient. Call it with the partition's read lock. */

@@ -19,6 +19,10 @@ final class WatchedFollower {
 
     /** The broker epoch of a broker that is fenced, shutting down or not registered. */
     static final long INACTIVE = -1;
+    /** How long the high watermark waits for a throttled replica outside the ISR that makes no progress. */
+    static final long THROTTLED_WAIT_MS = 1000;
+
+    private static final long NOT_TIMED = Long.MIN_VALUE;
 
     final int id;
     final FollowerPace pace;
@@ -29,6 +33,9 @@ final class WatchedFollower {
     private long proposedBrokerEpoch;
     private long retryAtMs = Long.MIN_VALUE;
     private long expectedUntilMs = Long.MIN_VALUE;
+    private long throttledEnd = NOT_TIMED;
+    private long throttledSinceMs;
+    private volatile boolean isHeldBack;
 
     WatchedFollower(int id, StallWatch watch, long logEnd) {
         this.id = id;
@@ -70,6 +77,32 @@ final class WatchedFollower {
         if (phase == Phase.REMOVED && (brokerEpoch == INACTIVE || brokerEpoch != proposedBrokerEpoch)) {
             phase = Phase.RELEASED;
         }
+    }
+
+    /**
+     * Times a replica outside the ISR whose log ends at {@code end}, and returns true if it needs another round.
+     *
+     * @param mayBeThrottled true if it lacks records and its topic has a replication throttle
+     */
+    boolean observeThrottle(boolean mayBeThrottled, long end) {
+        if (!mayBeThrottled || end != throttledEnd) {
+            throttledEnd = mayBeThrottled ? end : NOT_TIMED;
+            throttledSinceMs = watch.clockMs();
+        }
+        isHeldBack = watch.clockMs() - throttledSinceMs >= THROTTLED_WAIT_MS;
+        return mayBeThrottled && !isHeldBack;
+    }
+
+    /** Notes progress, and returns true if a throttle had stopped it. Needs no lock. */
+    boolean resume() {
+        boolean wasHeldBack = isHeldBack;
+        isHeldBack = false;
+        return wasHeldBack;
+    }
+
+    /** False if the high watermark must not wait for it while it is outside the ISR. Needs no lock. */
+    boolean isWorthWaitingFor() {
+        return !isHeldBack && (phase == Phase.ORDINARY || !lag.isLagging());
     }
 
     /** Expects the follower, which is outside the ISR, to rejoin with its first fetch of this leader epoch. */
