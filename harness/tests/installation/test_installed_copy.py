@@ -21,8 +21,10 @@ pytestmark = [pytest.mark.slow, pytest.mark.timeout(3600)]
 PATCH = """\
 --- a/server-common/src/main/java/org/apache/kafka/server/util/CommandLineUtils.java
 +++ b/server-common/src/main/java/org/apache/kafka/server/util/CommandLineUtils.java
-@@ -173,0 +174 @@
+@@ -173,2 +173,3 @@
+     public static void printVersionAndExit() {
 +        System.out.println("patched by its user");
+         System.out.println(AppInfoParser.getVersion() + " (Commit:" + AppInfoParser.getCommitId() + ")");
 """
 
 
