@@ -46,13 +46,13 @@ class Clients:
             self._java_producer(SLOWEST_WRITE, self._produce(_WRITER, TOPIC, MANY_PARTITIONS_RATE))
         if READS in measures:
             consumer = self._run(Consume("readers", cluster.bootstrap, TOPIC).args(), "reader")
-            self._events[READS] = lambda: _times(consumer, event="polled")
-            self._events[COMMITS] = lambda: _times(consumer, event="committed")
+            self._events[READS] = lambda: event_times(consumer, event="polled")
+            self._events[COMMITS] = lambda: event_times(consumer, event="committed")
         if TRANSACTIONS in measures:
             produce = self._produce("transactions", TRANSACTION_TOPIC, TRANSACTION_RATE)
             produce = replace(produce, transaction_records=1, properties={"max.block.ms": "60000"})
             producer = self._run(produce.args(), produce.producer)
-            self._events[TRANSACTIONS] = lambda: _times(producer, outcome="COMMITTED")
+            self._events[TRANSACTIONS] = lambda: event_times(producer, outcome="COMMITTED")
         for key in TUNED.keys() & measures.keys():
             self._tuned_producer(key)
 
@@ -117,5 +117,6 @@ def fill(cluster: KafkaCluster, partitions: int, folder: Path) -> None:
         client.finish(_FILL_LIMIT_S)
 
 
-def _times(client: LoadClient, **wanted: str) -> list[int]:
+def event_times(client: LoadClient, **wanted: str) -> list[int]:
+    """The times of the status lines that have these values."""
     return [line["t_ns"] for line in list(client.lines) if wanted.items() <= line.items()]
