@@ -96,6 +96,16 @@ class Streams(RackTest):
             assert [offset_of(kafka, 2, sequence) for sequence in sequences] == sequences
             assert len(stored(kafka.broker(2), "orders")) == RETAINED_BATCHES
 
+            # After a crash the history comes from the log, although the settings no longer allow read-ahead.
+            sequences = [RETAINED_BATCHES + sequence for sequence in sequences]
+            assert [offset_of(kafka, 2, sequence) for sequence in sequences] == sequences
+            self.topics(kafka).set("orders", "min.insync.racks", 1)
+            kafka.tool("kafka-features.sh", "downgrade", "--feature", f"{FEATURE}=2")
+            outages.crash(kafka, "b1")
+            kafka.kafka.start("b1")
+            lead(kafka.kafka, "orders", [0], SECONDS)
+            assert [offset_of(kafka, 2, sequence) for sequence in sequences] == sequences
+
     @needs_networks
     def test_a_compacted_log_is_copied_under_a_throttle(self) -> None:
         """The new replica's fetcher streams another topic already, so the gaps reach it in a stream."""

@@ -19,6 +19,7 @@ import org.apache.kafka.common.utils.MockTime;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
+import org.apache.kafka.image.TopicsImage;
 import org.apache.kafka.network.Session;
 import org.apache.kafka.server.config.ClientQuotaManagerConfig;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
@@ -123,9 +124,10 @@ final class ProduceReadAheadTest {
 
     @Test
     void everyTopicOfTheRequestMustKeepRecentBatches() {
-        assertTrue(ProduceReadAhead.needsRecentBatches(rules(3), RACKS.topic()));
-        assertFalse(ProduceReadAhead.needsRecentBatches(rules(2), RACKS.topic()));
-        assertFalse(ProduceReadAhead.needsRecentBatches(rules(3), PLAIN.topic()));
+        assertTrue(ProduceReadAhead.needsRecentBatches(rules(3), TopicsImage.EMPTY, RACKS.topic()));
+        assertTrue(ProduceReadAhead.needsRecentBatches(rules(2), TopicsImage.EMPTY, RACKS.topic()));
+        assertFalse(ProduceReadAhead.needsRecentBatches(rules(0), TopicsImage.EMPTY, RACKS.topic()));
+        assertFalse(ProduceReadAhead.needsRecentBatches(rules(3), TopicsImage.EMPTY, PLAIN.topic()));
         assertFalse(append(100, true, RACKS, PLAIN).readsAhead());
         assertFalse(append(100, true).readsAhead());
     }

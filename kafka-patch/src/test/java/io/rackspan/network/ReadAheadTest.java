@@ -6,6 +6,7 @@ import kafka.network.RequestChannel.Request;
 
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
@@ -26,6 +27,7 @@ import scala.Option;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** The order of requests and responses on a connection of a real socket server that reads ahead. */
 final class ReadAheadTest {
@@ -40,6 +42,10 @@ final class ReadAheadTest {
 
     private static ProduceRequest produce() {
         return new ProduceRequest(new ProduceRequestData().setAcks((short) -1), (short) 9);
+    }
+
+    private static FetchRequest fetch() {
+        return FetchRequest.Builder.forReplica((short) 17, 2, 1, 500, 1, Map.of()).build();
     }
 
     @BeforeEach
@@ -90,6 +96,56 @@ final class ReadAheadTest {
         server.expectNoRequest();
         handlers.readAhead(second);
         server.expect(3);
+    }
+
+    @Test
+    void aFetchNeedsNoSignalUnlessTheNextOneArrivesFirst() throws IOException {
+        client.send(1, fetch());
+        List<Request> requests = append(1, 1);
+        client.send(2, fetch());
+        requests.add(server.expect(2));
+        assertTrue(requests.get(1).skipsReadAheadSignal().get());
+        handlers.readAhead(requests.get(1));
+        for (int id = 3; id <= 6; id++) {
+            client.send(id, id < 6 ? fetch() : metadata());
+        }
+        for (int id = 3; id <= 5; id++) {
+            requests.add(server.expect(id));
+            server.expectNoRequest();
+            handlers.readAhead(requests.get(id - 1));
+        }
+        server.expectNoRequest();
+        requests.forEach(server::respond);
+        server.respond(server.expect(6));
+        expectResponses(1, 2, 3, 4, 5, 6);
+    }
+
+    @Test
+    void fetchesKeepTheirOrderAndLimitWhenTheyRaceWithTheHandler() throws IOException {
+        int last = Pipeline.MAX_REQUESTS;
+        client.send(1, fetch());
+        List<Request> requests = new ArrayList<>();
+        for (int id = 1; id <= last; id++) {
+            requests.add(server.expect(id));
+            client.send(id + 1, fetch());
+            handlers.readAhead(requests.get(id - 1));
+        }
+        server.expectNoRequest();
+        server.respond(requests.get(0));
+        server.expect(last + 1);
+    }
+
+    @Test
+    void aHeldFetchFollowsAnOrdinaryResponseButNotAClosing() throws IOException {
+        for (int id = 1; id <= 4; id++) {
+            client.send(id, fetch());
+        }
+        append(1, 1);
+        Request ordinary = server.expect(2);
+        server.expectNoRequest();
+        server.respond(ordinary);
+        handlers.closeConnection(server.expect(3), Map.of());
+        server.expectNoRequest();
     }
 
     @Test

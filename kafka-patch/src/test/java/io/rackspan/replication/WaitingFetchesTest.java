@@ -74,6 +74,7 @@ final class WaitingFetchesTest {
     private void append(int partition) {
         pair.logs.partitions.get(partition).append();
         fetches.appended(new PartitionKey(StreamPair.TOPIC, partition));
+        fetches.respondOrSchedule();
     }
 
     /** Sends a record of partition 0, which uses one of that many requests, and then moves its high watermark. */
@@ -96,6 +97,18 @@ final class WaitingFetchesTest {
         assertEquals(0, responsesAfter(GAP_MS - 1));
         assertEquals(1, responsesAfter(1));
         assertEquals(3, pair.copies.get(0).end);
+    }
+
+    @Test
+    void appendingThreadRespondsUnlessFollowerIsBehind() {
+        request(1);
+        append(0);
+        assertEquals(1, pair.copies.get(0).end, "no task has run");
+        responsesAfter(GAP_MS);
+        append(0);
+        int before = tasks.size();
+        append(0);
+        assertEquals(before + 1, tasks.size());
     }
 
     @Test

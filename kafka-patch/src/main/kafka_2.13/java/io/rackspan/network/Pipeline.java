@@ -19,6 +19,10 @@ import java.util.Deque;
  * <p>At most one of them is with a handler, so they take effect in order. Responses are sent in the same order. A
  * request of another type, which includes a SASL handshake, is held until the pipeline is empty. A request leaves the
  * pipeline only when its response is written, so a client that does not read stops at the limits below.
+ *
+ * <p>A fetch stream stays unmuted while a request is handled, so the handler need not wake the network thread. Both
+ * clear the request's {@code skipsReadAheadSignal}: the handler when it is done, and this class when the next request
+ * arrives. If the next request comes first, it is held and the handler signals as usual.
  */
 final class Pipeline {
 
@@ -44,7 +48,11 @@ final class Pipeline {
     private long requestBytes;
     /** The request that has not had its effect yet, if any. */
     private RequestChannel.Request handling;
+    /** Whether that request may have had its effect without a signal. */
+    private boolean skipsSignal;
     private NetworkReceive held;
+    /** Whether the held request waits only for the effect of the previous one. */
+    private boolean heldContinues;
     private int throttles;
     private boolean sending;
 
@@ -57,10 +65,10 @@ final class Pipeline {
             // Kafka's mute states track a single request. From here on the channel is only muted or not muted.
             channel.handleChannelMuteEvent(KafkaChannel.ChannelMuteEvent.RESPONSE_SENT);
         }
-        add(first);
+        enqueue(first);
     }
 
-    /** Keeps a request that must wait for the earlier responses or has lost its connection. Returns whether it did. */
+    /** Keeps a request that must wait for earlier ones or has lost its connection. Returns whether it did. */
     boolean hold(NetworkReceive receive, long nowNanos) {
         if (!isOpen()) {
             held = receive;
@@ -69,7 +77,12 @@ final class Pipeline {
         ByteBuffer payload = receive.payload();
         boolean sameType = payload.remaining() >= Short.BYTES && payload.getShort(payload.position()) == apiKey;
         // Kafka closes the connection at the first request of an expired session.
-        if (sameType && !channel.serverAuthenticationSessionExpired(nowNanos)) {
+        heldContinues = sameType && !channel.serverAuthenticationSessionExpired(nowNanos);
+        if (handling != null && skipsSignal && !handling.skipsReadAheadSignal().getAndSet(false)) {
+            handling = null;
+        }
+        skipsSignal = false;
+        if (heldContinues && handling == null) {
             return false;
         }
         held = receive;
@@ -80,10 +93,20 @@ final class Pipeline {
     /** Returns the held request, with the connection in the state in which Kafka expects to receive one. */
     NetworkReceive release() {
         network.selector().unmute(id);
-        return held;
+        NetworkReceive released = held;
+        held = null;
+        return released;
     }
 
+    /** Adds a request before a handler gets it. */
     void add(RequestChannel.Request request) {
+        enqueue(request);
+        skipsSignal = apiKey == ApiKeys.FETCH.id;
+        request.skipsReadAheadSignal().set(skipsSignal);
+        updateMuting();
+    }
+
+    private void enqueue(RequestChannel.Request request) {
         slots.add(new Slot(request));
         requestBytes += request.sizeInBytes();
         handling = request;
@@ -143,6 +166,10 @@ final class Pipeline {
                 }
             }
         }
+        updateMuting();
+    }
+
+    private void updateMuting() {
         if (isOpen() && mayRead()) {
             network.selector().unmute(id);
         } else if (isOpen()) {
@@ -162,8 +189,9 @@ final class Pipeline {
         return apiKey == ApiKeys.PRODUCE.id;
     }
 
-    boolean holdsRequest() {
-        return held != null;
+    /** True if it holds a request whose turn has come. */
+    boolean canRelease() {
+        return held != null && (isEmpty() || heldContinues && handling == null && throttles == 0);
     }
 
     /** The selector drops a channel before it reports the disconnection. */
@@ -172,7 +200,7 @@ final class Pipeline {
     }
 
     private boolean mayRead() {
-        return handling == null && held == null && throttles == 0 &&
+        return (handling == null || skipsSignal) && held == null && throttles == 0 &&
             slots.size() < MAX_REQUESTS && requestBytes < MAX_REQUEST_BYTES;
     }
 

@@ -6,6 +6,9 @@ import kafka.server.QuotaFactory.QuotaManagers;
 
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.image.TopicImage;
+import org.apache.kafka.image.TopicsImage;
+import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 
 import com.yammer.metrics.core.Meter;
@@ -75,9 +78,21 @@ public final class ProduceReadAhead {
         return rules != null && RackspanVersion.hasPipelining(rules.level());
     }
 
-    /** True if a leader may have read ahead on this topic, so that every replica must keep its recent batches. */
-    public static boolean needsRecentBatches(RackRules rules, String topic) {
-        return isAvailable(rules) && (rules.minRacks(topic) > 1 || rules.degrade(topic) != null);
+    /**
+     * True if a leader may have read ahead on this topic, so that every replica must keep its recent batches. A broker
+     * that restarts cannot tell when the level or the minimum was lowered, so neither ends this.
+     */
+    public static boolean needsRecentBatches(RackRules rules, TopicsImage topics, String topic) {
+        if (RackRules.isOff(rules)) {
+            return false;
+        }
+        return rules.minRacks(topic) > 1 || rules.degrade(topic) != null || hasRequiredRacks(topics.getTopic(topic));
+    }
+
+    /** Lowering the minimum pins all partitions that exist, which include the first. */
+    private static boolean hasRequiredRacks(TopicImage topic) {
+        PartitionRegistration first = topic == null ? null : topic.partitions().get(0);
+        return first != null && first.recovery.pinnedRacks() > 1;
     }
 
     /**

@@ -43,8 +43,8 @@ public final class ReadAhead {
     private final Network network;
     private final Time time;
     private final Map<String, Pipeline> pipelines = new HashMap<>();
-    /** Connections whose pipeline is empty except for a held request. */
-    private final List<String> drained = new ArrayList<>();
+    /** Connections with a held request whose turn has come. */
+    private final List<String> releasable = new ArrayList<>();
     /** Connections with a pipeline that were closed since the last poll. */
     private final Set<String> justClosed = new HashSet<>();
 
@@ -68,18 +68,20 @@ public final class ReadAhead {
                 admitted.add(receive);
             }
         }
-        for (String id : drained) {
+        for (String id : releasable) {
             Pipeline pipeline = pipelines.get(id);
-            if (pipeline != null && pipeline.isOpen()) {
-                pipelines.remove(id);
+            if (pipeline != null && pipeline.isOpen() && pipeline.canRelease()) {
                 admitted.add(pipeline.release());
+                if (pipeline.isEmpty()) {
+                    pipelines.remove(id);
+                }
             }
         }
-        drained.clear();
+        releasable.clear();
         return admitted;
     }
 
-    /** Notes a request that was passed to the handlers. Returns false if its connection has no pipeline. */
+    /** Notes a request before it is passed to the handlers. Returns false if its connection has no pipeline. */
     public boolean received(RequestChannel.Request request) {
         Pipeline pipeline = pipelines.get(request.context().connectionId);
         if (pipeline != null) {
@@ -132,13 +134,10 @@ public final class ReadAhead {
 
     private void advance(String id, Pipeline pipeline) {
         pipeline.advance();
-        if (!pipeline.isEmpty()) {
-            return;
-        }
-        if (pipeline.holdsRequest()) {
-            drained.add(id);
+        if (pipeline.canRelease()) {
+            releasable.add(id);
             network.selector().wakeup();
-        } else {
+        } else if (pipeline.isEmpty()) {
             pipelines.remove(id);
         }
     }

@@ -12,7 +12,9 @@ import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.utils.ThreadUtils;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.server.ActionQueue;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
+import org.apache.kafka.storage.internals.log.AppendOrigin;
 
 import com.yammer.metrics.core.Meter;
 
@@ -20,8 +22,10 @@ import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.RackRules;
 
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -80,16 +84,39 @@ public final class FetchStreams {
         }
     }
 
-    /** Tells the streams of a partition that it has new records. */
+    /** Tells the streams of a partition that it has new records. It never blocks. */
     public void appended(TopicIdPartition partition) {
+        noteAppends(List.of(partition)).forEach(WaitingFetches::scheduleResponse);
+    }
+
+    /**
+     * The same for the partitions of a write. The handler of a produce request sends the records itself, once it holds
+     * no lock. A coordinator's thread may never run the queued actions, so its records leave from the thread pool.
+     */
+    public void appended(Iterable<TopicIdPartition> partitions, AppendOrigin origin, ActionQueue afterRequest) {
         if (byPartition.isEmpty()) {
             return;
         }
-        // Coordinators may append without a topic id.
-        Uuid topicId = Uuid.ZERO_UUID.equals(partition.topicId())
-            ? replicas.metadataCache().getTopicId(partition.topic()) : partition.topicId();
-        PartitionKey key = new PartitionKey(topicId, partition.partition());
-        byPartition.getOrDefault(key, List.of()).forEach(stream -> stream.appended(key));
+        if (origin == AppendOrigin.CLIENT) {
+            afterRequest.add(() -> noteAppends(partitions).forEach(WaitingFetches::respondOrSchedule));
+        } else {
+            partitions.forEach(this::appended);
+        }
+    }
+
+    private Set<WaitingFetches> noteAppends(Iterable<TopicIdPartition> partitions) {
+        Set<WaitingFetches> streams = new HashSet<>();
+        for (TopicIdPartition partition : partitions) {
+            // Coordinators may append without a topic id.
+            Uuid topicId = Uuid.ZERO_UUID.equals(partition.topicId())
+                ? replicas.metadataCache().getTopicId(partition.topic()) : partition.topicId();
+            PartitionKey key = new PartitionKey(topicId, partition.partition());
+            for (WaitingFetches stream : byPartition.getOrDefault(key, List.of())) {
+                stream.appended(key);
+                streams.add(stream);
+            }
+        }
+        return streams;
     }
 
     /** Tells the streams of a partition that its high watermark or log start offset may have moved. */

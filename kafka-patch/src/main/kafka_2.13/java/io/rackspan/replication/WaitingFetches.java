@@ -61,6 +61,7 @@ final class WaitingFetches {
     private volatile long nextResponseNanos;
     private volatile long nextOffsetsNanos;
     private volatile boolean hasUrgentOffsets;
+    private volatile boolean hasBacklog;
 
     WaitingFetches(String name, Function<WaitingFetches, LeaderStream> stream, ScheduledExecutorService executor,
                    Time time, Consumer<WaitingFetches> onClose) {
@@ -109,6 +110,7 @@ final class WaitingFetches {
             }
             readAhead.run();
             waiting.add(new Waiting(now, respond));
+            hasBacklog = stream.hasWork();
             if (fields.sequence() == 0) {
                 // The follower sends no more until it knows that this leader streams.
                 guarded(() -> respond(true));
@@ -131,10 +133,18 @@ final class WaitingFetches {
         }
     }
 
-    /** Notes an append. It never blocks. */
+    /** Notes an append for the next response. It never blocks. */
     void appended(PartitionKey key) {
         appended.add(key);
-        scheduleResponse();
+    }
+
+    /** Responds on this thread if a response is due, unless the follower is behind and its reads may need the disk. */
+    void respondOrSchedule() {
+        if (hasBacklog || time.nanoseconds() - nextResponseNanos < 0) {
+            scheduleResponse();
+        } else if (scheduled.compareAndSet(false, true)) {
+            respondIfDue();
+        }
     }
 
     /** Ends the stream and fails its waiting requests. */
@@ -149,7 +159,8 @@ final class WaitingFetches {
         onClose.accept(this);
     }
 
-    private void scheduleResponse() {
+    /** Lets the thread pool respond when a response is due. It never blocks. */
+    void scheduleResponse() {
         if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
             executor.schedule(this::respondIfDue, nextResponseNanos - time.nanoseconds(), TimeUnit.NANOSECONDS);
         }
@@ -216,6 +227,7 @@ final class WaitingFetches {
         if (!waiting.isEmpty()) {
             stream.nextResponse(always).ifPresent(this::send);
         }
+        hasBacklog = stream.hasWork();
     }
 
     private void send(LinkedHashMap<TopicIdPartition, FetchResponseData.PartitionData> partitions) {

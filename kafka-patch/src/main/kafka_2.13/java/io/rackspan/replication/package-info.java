@@ -20,8 +20,8 @@
  *
  * <h2>Threads and locks</h2>
  * <p>The follower's classes belong to its fetcher thread. On the leader, the requests of a stream are handled one at a
- * time, and responses are built on a small thread pool. The monitor of a {@code LeaderStream} protects its state. Logs
- * are read under it, but reports are applied outside it, because they can complete produce requests. An append never
- * takes it.
+ * time. Responses are built by a handler that holds no other lock, or on a small thread pool. The monitor of a
+ * {@code LeaderStream} protects its state. Logs are read under it, but reports are applied outside it, because they can
+ * complete produce requests.
  */
 package io.rackspan.replication;

@@ -140,7 +140,7 @@ final class RecentBatches {
         return last;
     }
 
-    /** A history outlasts a lowered level or minimum, because its batches may still be retried. */
+    /** A history outlasts a return to level 0, because its batches may still be retried. */
     private boolean isKept(BatchHistory history) {
         return config.keepsRecentBatches(topic) || history != null && history.neededUntilMs() > time.milliseconds();
     }
