@@ -36,15 +36,22 @@ final class VerifierTest {
 
     private final MockTime time = new MockTime(0, 0);
 
+    private static Node nodeAt(ServerSocket socket) {
+        return new Node(1, socket.getInetAddress().getHostAddress(), socket.getLocalPort());
+    }
+
+    private static Verifier verifierOf(Node node, int timeoutMs) {
+        var config = new AdminClientConfig(Map.of("bootstrap.servers", node.host() + ":" + node.port()));
+        return new Verifier(Map.of(node.id(), node),
+            () -> ClientUtils.createChannelBuilder(config, Time.SYSTEM, new LogContext()), timeoutMs, Long.MAX_VALUE);
+    }
+
     /** A wait for each partition would take 500 s. */
     @Test
     @Timeout(120)
     void silentAndStoppedBrokersLeaveTheirReplicasUnchecked() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-            Node node = new Node(1, silent.getInetAddress().getHostAddress(), silent.getLocalPort());
-            var config = new AdminClientConfig(Map.of("bootstrap.servers", node.host() + ":" + node.port()));
-            Verifier verifier = new Verifier(Map.of(1, node),
-                () -> ClientUtils.createChannelBuilder(config, Time.SYSTEM, new LogContext()), 500, Long.MAX_VALUE);
+            Verifier verifier = verifierOf(nodeAt(silent), 500);
             Target target = new Target(ORDERS, 1, List.of(1, 2), List.of(1, 2), ThreeReplicas.COMPACTED, 1000);
             List<Result> results = verifier.verify(Collections.nCopies(2000, target), __ -> { });
             assertEquals(Collections.nCopies(2000, Set.of(1, 2)),
@@ -56,11 +63,8 @@ final class VerifierTest {
     @Timeout(60)
     void anUnreachableBrokerIsNotWaitedFor() throws Exception {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-            Node node = new Node(1, silent.getInetAddress().getHostAddress(), silent.getLocalPort());
-            var config = new AdminClientConfig(Map.of("bootstrap.servers", node.host() + ":" + node.port()));
-            Verifier verifier = new Verifier(Map.of(1, node),
-                () -> ClientUtils.createChannelBuilder(config, Time.SYSTEM, new LogContext()), 600_000, Long.MAX_VALUE);
-            verifier.skip(Set.of(node));
+            Verifier verifier = verifierOf(nodeAt(silent), 600_000);
+            verifier.skip(Set.of(nodeAt(silent)));
             Target target = new Target(ORDERS, 1, List.of(1), List.of(1), ThreeReplicas.COMPACTED, 1000);
             assertEquals(Set.of(1), verifier.verify(List.of(target), __ -> { }).get(0).unchecked().keySet());
         }

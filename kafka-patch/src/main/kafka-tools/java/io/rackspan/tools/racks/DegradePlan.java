@@ -8,6 +8,7 @@ import io.rackspan.metadata.InternalTopics;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
+import io.rackspan.prediction.LeaderRule;
 import io.rackspan.prediction.Predictor;
 import io.rackspan.tools.racks.Policy.DegradeRule;
 
@@ -22,7 +23,8 @@ import java.util.Set;
 
 /**
  * Decides which topics an autopilot degrades, renews and restores. Its only state is how long it has seen each topic
- * reject writes or be in sync, and a link be cut, so a restart can delay a decision but not change it.
+ * reject writes or be in sync, and a link be cut, and how often it has moved each topic's leaders for a cut that the
+ * ISR does not confirm. A restart can therefore delay a decision, and allows those moves again.
  */
 final class DegradePlan {
 
@@ -229,7 +231,7 @@ final class DegradePlan {
         /** The replicas that must be in sync under the rule's degrade. */
         private int requiredReplicas(Topic topic, DegradeRule rule, Partition partition) {
             return Math.min(Objects.requireNonNullElse(rule.replicas(), Integer.MAX_VALUE),
-                new Impact(view, topic, List.of()).requiredReplicas(partition));
+                new LeaderRule(view, topic, partition).minReplicas());
         }
 
         private void degrade(Topic topic, DegradeRule rule, String why) {
