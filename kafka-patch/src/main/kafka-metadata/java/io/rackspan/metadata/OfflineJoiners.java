@@ -6,6 +6,8 @@ import org.apache.kafka.common.message.AlterPartitionRequestData;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
 import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.metadata.KRaftMetadataCache;
+import org.apache.kafka.metadata.MetadataCache;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 
@@ -20,7 +22,11 @@ public final class OfflineJoiners {
     }
 
     /** True if the replica's directory is offline. It cannot join, so the high watermark must not wait for it. */
-    public static boolean isOffline(MetadataImage image, TopicPartition name, int replica) {
+    public static boolean isOffline(MetadataCache metadata, TopicPartition name, int replica) {
+        if (!(metadata instanceof KRaftMetadataCache cache) || RackRules.isOff(metadata.rackRules())) {
+            return false;
+        }
+        MetadataImage image = cache.currentImage();
         TopicImage topic = image == null ? null : image.topics().getTopic(name.topic());
         PartitionRegistration partition = topic == null ? null : topic.partitions().get(name.partition());
         if (partition == null || !Replicas.contains(partition.replicas, replica)) {

@@ -2,7 +2,8 @@
 
 /**
  * The rules that a partition leader applies to writes. {@code kafka.cluster.Partition} owns one set of gates and calls
- * them from small hooks.
+ * them from small hooks. {@link io.rackspan.cluster.PartitionHooks} handles the events that involve several gates or
+ * lead to a proposal.
  *
  * <h2>The write path</h2>
  * <ol>

@@ -6,6 +6,8 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
+import org.apache.kafka.metadata.KRaftMetadataCache;
+import org.apache.kafka.metadata.MetadataCache;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.storage.internals.log.FetchDataInfo;
 import org.apache.kafka.storage.internals.log.LogReadInfo;
@@ -14,7 +16,6 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 import io.rackspan.metadata.RecoveryRules;
 
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /**
  * Makes a returning follower without records start at the leader's log start. It has no leader epoch by which Kafka
@@ -27,12 +28,12 @@ public final class EmptiedFollower {
 
     /** True if the fetch comes from such a follower, and the partition is protected. */
     public static boolean mustRestart(FetchRequest.PartitionData fetch, int follower, UnifiedLog log,
-                                      TopicPartition name, Supplier<MetadataImage> metadata) {
+                                      TopicPartition name, MetadataCache metadata) {
         if (fetch.lastFetchedEpoch.isPresent() || fetch.logStartOffset < fetch.fetchOffset
             || fetch.fetchOffset <= log.logStartOffset()) {
             return false;
         }
-        MetadataImage image = metadata.get();
+        MetadataImage image = metadata instanceof KRaftMetadataCache cache ? cache.currentImage() : null;
         TopicImage topic = image == null ? null : image.topics().getTopic(name.topic());
         PartitionRegistration partition = topic == null ? null : topic.partitions().get(name.partition());
         // An electable replica shares the leader's history, and its log end must not go back.

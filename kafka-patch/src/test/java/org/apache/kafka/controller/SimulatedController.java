@@ -226,7 +226,7 @@ public final class SimulatedController {
         } catch (UnsupportedVersionException | InvalidRegistrationException e) {
             return -1;
         }
-        return commit(replication.withElrsThatRacksMeet(broker, rack, result)).epoch();
+        return commit(replication.eligibleRacks.withClearedElrs(broker, rack, result)).epoch();
     }
 
     /** A heartbeat of a broker, with the offset up to which it has the metadata. Null if its epoch is stale. */
@@ -321,7 +321,7 @@ public final class SimulatedController {
         Map<String, Short> updates = Map.of(RackspanVersion.FEATURE_NAME, (short) level);
         Map<String, FeatureUpdate.UpgradeType> types = Map.of(RackspanVersion.FEATURE_NAME,
             level > level() ? FeatureUpdate.UpgradeType.UPGRADE : FeatureUpdate.UpgradeType.SAFE_DOWNGRADE);
-        Supplier<Collection<String>> electable = lowersWithElectable ? List::of : replication::electableTopics;
+        Supplier<Collection<String>> electable = lowersWithElectable ? List::of : replication.electableSets::topics;
         ApiError error = commitSettings(new RackspanLevel(features, configs, replication, cluster).withElectable(electable)
             .withRecovery((name, partition) -> replication.recovery(name).comparesLogs(partition)).update(updates, false,
             () -> configs.updateFeatures(updates, types, false, 1)));
@@ -366,7 +366,7 @@ public final class SimulatedController {
 
     /** The task that compares the reported logs once a second. */
     public void electPeriodically() {
-        commit(replication.maybeElectByLogComparison());
+        commit(replication.logElections.maybeElectAll());
     }
 
     public void balanceLeaders() {

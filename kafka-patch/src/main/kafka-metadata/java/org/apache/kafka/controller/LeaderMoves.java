@@ -36,7 +36,7 @@ final class LeaderMoves {
      */
     Optional<ApiMessageAndVersion> move(TopicIdPartition id, Collection<Integer> leaving, IntPredicate isCandidate) {
         PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
-        return partitions.changeOf(id, replica -> !leaving.contains(replica) && isCandidate.test(replica))
+        return partitions.changeOf(id, partition, replica -> !leaving.contains(replica) && isCandidate.test(replica))
             .setTargetIsr(Replicas.toList(partition.isr).stream().filter(member -> !leaving.contains(member)).toList())
             .build().filter(change -> isCleanElection((PartitionChangeRecord) change.message()));
     }

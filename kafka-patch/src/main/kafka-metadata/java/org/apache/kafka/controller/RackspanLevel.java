@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
@@ -238,7 +239,7 @@ final class RackspanLevel {
                 "default. These topics are in fewer racks and would reject writes with acks=all: " + LevelSettings.named(narrow) + ". Reassign them, set " + RACKS +
                 "=1 on them or as the cluster default, or remove the setting from that file.");
         SortedSet<String> inconsistent = new TreeSet<>();
-        partitions.forEachPartition((topic, partition) -> {
+        forEachPartition((topic, partition) -> {
             if (!InternalTopics.contains(topic) && !configs.currentTopicConfig(topic).containsKey(ACTION) && !configs.clusterConfig().containsKey(ACTION) &&
                 partition.replicas.length < Integer.parseInt(configs.getTopicConfig(topic, TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG).value().trim()))
                 inconsistent.add(topic);
@@ -256,7 +257,7 @@ final class RackspanLevel {
     /** The topics without a value of their own that have a partition whose replicas are in fewer racks. */
     private SortedSet<String> inFewerRacks(String racks) {
         SortedSet<String> found = new TreeSet<>();
-        partitions.forEachPartition((topic, partition) -> {
+        forEachPartition((topic, partition) -> {
             if (!InternalTopics.contains(topic) && !configs.currentTopicConfig(topic).containsKey(RACKS) &&
                 Racks.span(Replicas.toList(partition.replicas), this::rackOf) < Integer.parseInt(racks))
                 found.add(topic);
@@ -290,7 +291,7 @@ final class RackspanLevel {
             reasons.addAll(usages.reasonsToKeepQuorumAcks());
         SortedSet<String> eligible = new TreeSet<>();
         SortedSet<String> recovering = new TreeSet<>();
-        partitions.forEachPartition((topic, partition) -> {
+        forEachPartition((topic, partition) -> {
             if (partition.leader < 0 && comparesLogs.test(topic, partition))
                 recovering.add(topic);
             if (partition.leader < 0 && partition.elr.length > 1 && partitions.getTopicEffectiveMinIsr(topic) < 2)
@@ -310,5 +311,10 @@ final class RackspanLevel {
         String text = "Invalid update version " + level + " for feature " + feature + ". " + reason;
         LOG.warn(text);
         return ControllerResult.of(List.of(), new ApiError(Errors.INVALID_UPDATE_VERSION, text));
+    }
+
+    private void forEachPartition(BiConsumer<String, PartitionRegistration> action) {
+        partitions.allTopics().forEach(topic ->
+            partitions.partitionsOf(topic.topicId()).values().forEach(state -> action.accept(topic.name(), state)));
     }
 }
