@@ -20,7 +20,7 @@ from tempfile import TemporaryDirectory
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from harness.admin.reassignment import lead
+from harness.admin.reassignment import lead, reassign
 from harness.admin.topics import Topics
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError, usage_error
@@ -126,7 +126,9 @@ class _Trial:
         order = [node.id for node in (*self._survivors, self._victim)]
         topics = Topics(self._bootstrap, seconds=_SET_UP_S)
         topics.create("__transaction_state", [order], cleanup_policy="compact")
-        topics.create(TRANSACTION_TOPIC, [order])
+        # Adding the last replica warms the code of an ISR change, so that the stall does not include class loading.
+        topics.create(TRANSACTION_TOPIC, [order[:-1]])
+        reassign(self._cluster, TRANSACTION_TOPIC, {0: order}, _SET_UP_S)
         self._cluster.wait_in_sync(_SET_UP_S)
         transactions = self._produce("transactions", TRANSACTION_TOPIC, TRANSACTION_RATE, transaction_records=1)
         transaction_s = self._hang_follower(transactions)

@@ -1,9 +1,10 @@
 """Early fencings and rejected writes in a cluster that is overloaded but healthy.
 
     python -m harness.experiments.overload [--seconds 1800] [--busy-processes COUNT] [--seed 1] [--json FILE]
+                                           [--controllers 1]
 
-The CPUs are saturated, every link between racks loses 1 % of its packets, brokers pause for up to 500 ms and the
-controller for up to 5 s. Timeouts are Kafka's defaults. The producer does not retry, so every rejection is counted.
+The CPUs are saturated, every link between racks loses 1 % of its packets, brokers pause for up to 500 ms and
+controllers for up to 5 s. Timeouts are Kafka's defaults. The producer does not retry, so every rejection is counted.
 Needs network namespaces.
 """
 
@@ -46,11 +47,15 @@ TOPIC, RATE, LOSS = "orders", 20, "1%"
 PAUSES = {"brokers": (0.5, (1.0, 9.0)), "controllers": (5.0, (10.0, 50.0))}
 _CONTROLLER, _BROKER = "kafka_controller_KafkaController_", "kafka_server_ReplicaManager_"
 _PROGRESS_S = 60
+_EARLY_ELECTION = "(io.rackspan.quorum.EarlyElection)"
 
 
 @dataclass(frozen=True)
 class Outcome:
-    """What a run did to the cluster, and how the cluster reacted. `records` counts the records by result."""
+    """What a run did to the cluster, and how the cluster reacted. `records` counts the records by result.
+
+    `early_elections` counts the fetch timeouts that voters ended early. It is None with a single controller.
+    """
 
     seconds: int
     cpu_busy: float
@@ -59,6 +64,7 @@ class Outcome:
     handovers: int
     early_removals: int
     records: dict[str, int]
+    early_elections: int | None = None
 
     @property
     def failed_records(self) -> int:
@@ -77,12 +83,15 @@ class Outcome:
             ("records acknowledged", f"{self.records.get('OK', 0):,}"),
             ("records not acknowledged (goal 0)", f"{self.failed_records:,}"),
         ]
+        if self.early_elections is not None:
+            rows.append(("early elections (goal 0)", str(self.early_elections)))
         return markdown.table(("measure", "value"), rows, right=[1])
 
 
-def run(seconds: int, busy_processes: int, seed: int) -> Outcome:
+def run(seconds: int, busy_processes: int, seed: int, controllers: int = 1) -> Outcome:
     """Starts a cluster and overloads it for that long. Raises RackspanError."""
-    measured = spec(FAULTS["follower-paused"], OURS).model_copy(update={"name": "overload", "metrics": True})
+    changes = {"name": "overload", "metrics": True, "controllers": controllers}
+    measured = spec(FAULTS["follower-paused"], OURS).model_copy(update=changes)
     with (
         KafkaCluster.running(measured) as cluster,
         tempfile.TemporaryDirectory(prefix="rackspan-overload-") as folder,
@@ -116,7 +125,14 @@ def run(seconds: int, busy_processes: int, seed: int) -> Outcome:
             int(total(samples, _CONTROLLER + "IsolatedLeaderHandoverCount")),
             int(total(samples, _BROKER + "EarlyIsrRemovalsPerSec_total")),
             dict(Counter(read_acks(produce.out)["result"].to_pylist())),
+            _count_early_elections(cluster) if controllers > 1 else None,
         )
+
+
+def _count_early_elections(cluster: KafkaCluster) -> int:
+    logs = [Path(node.logs_dir, "server.log") for node in cluster.select("controllers")]
+    logs += [rolled for log in logs for rolled in log.parent.glob(f"{log.name}.*")]
+    return sum(log.read_text(errors="replace").count(_EARLY_ELECTION) for log in logs)
 
 
 def _overload(cluster: KafkaCluster, seconds: int, busy_processes: int, seed: int) -> dict[str, int]:
@@ -163,13 +179,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
         "--busy-processes", type=int, default=os.cpu_count() or 1, metavar="COUNT", help="default: one for each CPU"
     )
     parser.add_argument("--seed", type=int, default=1, help="of the pauses")
+    parser.add_argument("--controllers", type=int, choices=(1, 3, 5), default=1, help="elections need at least 3")
     parser.add_argument("--json", type=Path, metavar="FILE", help="write the outcome to this file")
     options = parser.parse_args(arguments)
     if options.seconds < 1 or options.busy_processes < 0:
         parser.error("--seconds must be at least 1, and --busy-processes at least 0")
 
     def measured() -> tuple[dict[str, Any], str]:
-        outcome = run(options.seconds, options.busy_processes, options.seed)
+        outcome = run(options.seconds, options.busy_processes, options.seed, options.controllers)
         return asdict(outcome), outcome.table()
 
     return print_table(measured, options.json)
