@@ -34,6 +34,12 @@ public final class ContactReporter implements MetadataPublisher {
     /** The wait of an idle fetch that the controller's timeout allows for. A longer wait does not count as silence. */
     private static final int USUAL_FETCH_WAIT_MS = FailoverConfigs.MIN_TIMEOUT_MS / 2;
 
+    /** The time between heartbeats while a verdict is near. */
+    private static final long URGENT_PERIOD_MS = 50;
+
+    /** How long past the timeout a verdict is still expected. It allows for the election of a controller. */
+    private static final long URGENT_MS = 1500;
+
     private final Supplier<FailoverSettings> configured;
     private final int extraFetchWaitMs;
     private final PeerContacts contacts;
@@ -43,8 +49,7 @@ public final class ContactReporter implements MetadataPublisher {
     private final Time time;
 
     /** The broker's shared scheduler is not used, because slow disks can occupy all of its threads. */
-    private final ScheduledExecutorService timer =
-        Executors.newSingleThreadScheduledExecutor(ThreadUtils.createThreadFactory("contact-reporter", true));
+    private final ScheduledExecutorService timer;
     private RackRules rules = RackRules.NONE;
     private volatile FailoverSettings settings;
     private volatile ScheduledFuture<?> heartbeats;
@@ -56,6 +61,13 @@ public final class ContactReporter implements MetadataPublisher {
      */
     public ContactReporter(int brokerId, Supplier<FailoverSettings> configured, int fetchWaitMs, PeerContacts contacts,
                            Supplier<BrokerState> state, Runnable heartbeatNow, Time time) {
+        this(brokerId, configured, fetchWaitMs, contacts, state, heartbeatNow, time,
+            Executors.newSingleThreadScheduledExecutor(ThreadUtils.createThreadFactory("contact-reporter", true)));
+    }
+
+    ContactReporter(int brokerId, Supplier<FailoverSettings> configured, int fetchWaitMs, PeerContacts contacts,
+                    Supplier<BrokerState> state, Runnable heartbeatNow, Time time, ScheduledExecutorService timer) {
+        this.timer = timer;
         this.configured = configured;
         this.settings = configured.get();
         this.extraFetchWaitMs = Math.max(0, fetchWaitMs - USUAL_FETCH_WAIT_MS);
@@ -84,11 +96,32 @@ public final class ContactReporter implements MetadataPublisher {
 
     private void setReporting(boolean isWanted) {
         if (isWanted && heartbeats == null) {
-            heartbeats = timer.scheduleWithFixedDelay(this::beat, 0, ContactReport.PERIOD_MS, TimeUnit.MILLISECONDS);
+            heartbeats = timer.scheduleWithFixedDelay(this::tick, 0, ContactReport.PERIOD_MS, TimeUnit.MILLISECONDS);
         } else if (!isWanted && heartbeats != null) {
             heartbeats.cancel(false);
             heartbeats = null;
         }
+    }
+
+    private void tick() {
+        beat();
+        if (isVerdictNear()) {
+            for (long delayMs = URGENT_PERIOD_MS; delayMs < ContactReport.PERIOD_MS; delayMs += URGENT_PERIOD_MS) {
+                timer.schedule(this::beat, delayMs, TimeUnit.MILLISECONDS);
+            }
+        }
+    }
+
+    /**
+     * True if the connection to a leader is lost and its silence is near the timeout. The controller decides only when
+     * the last witness reports, and a client that just misses the new leader backs off for up to a second.
+     */
+    private boolean isVerdictNear() {
+        return settings.fencesEarly() && partners.current().entrySet().stream().anyMatch(partner -> {
+            PeerContacts.Peer peer = contacts.peer(partner.getKey());
+            long overdueMs = reported(peer.silentMs(partner.getValue().sinceMs())) - settings.timeoutMs();
+            return peer.hasFailed() && overdueMs > -ContactReport.PERIOD_MS && overdueMs < URGENT_MS;
+        });
     }
 
     private void beat() {

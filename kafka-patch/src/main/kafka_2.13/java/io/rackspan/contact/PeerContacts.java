@@ -16,6 +16,7 @@ public final class PeerContacts {
 
         private volatile long heardMs = NEVER;
         private volatile long askedMs = NEVER;
+        private volatile boolean hasFailed;
 
         /** A fetcher is about to wait for a response. Failed attempts add up until one is answered. */
         public void asked() {
@@ -24,14 +25,25 @@ public final class PeerContacts {
             }
         }
 
+        /** A fetch has ended without a response, usually because the connection was closed or refused. */
+        public void failed() {
+            hasFailed = true;
+        }
+
         public void answered() {
             askedMs = NEVER;
+            hasFailed = false;
             heardMs = time.hiResClockMs();
         }
 
         /** A fetcher has ended and no longer expects a response. */
         public void abandoned() {
             askedMs = NEVER;
+            hasFailed = false;
+        }
+
+        boolean hasFailed() {
+            return hasFailed;
         }
 
         /** @param expectedSinceMs the time since which the two brokers have had a reason to exchange fetches */

@@ -37,9 +37,14 @@ public final class WatchedEndPoint extends StreamingEndPoint {
     @Override
     public Map<TopicPartition, FetchResponseData.PartitionData> fetch(FetchRequest.Builder request) {
         leader.asked();
-        Map<TopicPartition, FetchResponseData.PartitionData> response = super.fetch(request);
-        leader.answered();
-        return response;
+        try {
+            Map<TopicPartition, FetchResponseData.PartitionData> response = super.fetch(request);
+            leader.answered();
+            return response;
+        } catch (Exception e) { // Kafka's Scala code throws undeclared checked exceptions.
+            leader.failed();
+            throw e;
+        }
     }
 
     @Override
