@@ -27,6 +27,7 @@ RACKSPAN_ONLY = frozenset(
         "min.insync.racks.degrade",
         "min.insync.replicas.inconsistent.action",
         "acks.all.scope",
+        "max.decompressed.message.bytes",  # stock Kafka has it from 4.3.2
     }
 )
 _MINIMUMS = ("min.insync.replicas", "min.insync.racks")
