@@ -23,8 +23,10 @@ from yaml_input.located import overlaid, place_of
 class Part(Strict):
     """One workload of a campaign, with what is different about it here, or the outage scenario."""
 
-    scenario: Literal["outage", "site-loss"] | None = Field(
-        None, description="outage: measures rejected writes and when they resume; site-loss: counts lost records"
+    scenario: Literal["outage", "site-loss", "scorecard"] | None = Field(
+        None,
+        description="outage: measures rejected writes and when they resume; site-loss: counts lost records; "
+        "scorecard: compares ordinary loads and failovers with stock Kafka",
     )
     workload: str = Field("", description="a shipped workload, or a path relative to the campaign's folder")
     modes: list[str] = Field(default_factory=list, description="the modes to run; default: all")
@@ -67,11 +69,36 @@ class Outage:
 
 
 @dataclass(frozen=True)
+class Scorecard:
+    """The scenario of that name; `seconds` is the length of a block."""
+
+    name: str = "scorecard"
+    backend: str = "netns"
+    rounds: int = 6
+    seconds: float = 3
+    warmup: float = 80
+
+    def changed(self, *, rounds: int | None, seconds: float | None, warmup: float | None) -> Scorecard:
+        """A copy with the lengths that are given."""
+        warmup = self.warmup if warmup is None else warmup
+        return replace(self, rounds=rounds or self.rounds, seconds=seconds or self.seconds, warmup=warmup)
+
+    def on(self, backend: str | None) -> Scorecard:
+        """Raises RackspanError (exit code 2) for another backend than its own."""
+        if backend not in (None, self.backend):
+            raise usage_error("scorecard needs the netns backend", observed=f"backend {backend}", do="remove --backend")
+        return self
+
+
+AnyPart = Workload | Outage | Scorecard
+
+
+@dataclass(frozen=True)
 class Campaign:
     """The input of `rackspan bench`: workloads in their order, a run folder each."""
 
     name: str
-    parts: tuple[Workload | Outage, ...]
+    parts: tuple[AnyPart, ...]
 
     def changed(self, *, rounds: int | None, seconds: float | None, warmup: float | None) -> Campaign:
         """A copy with other lengths in every part."""
@@ -80,14 +107,14 @@ class Campaign:
 
     def with_controls(self) -> Campaign:
         """A copy in which every workload has a control, unless it declines one."""
-        return replace(self, parts=tuple(p if isinstance(p, Outage) else p.with_control() for p in self.parts))
+        return replace(self, parts=tuple(p.with_control() if isinstance(p, Workload) else p for p in self.parts))
 
     def on(self, backend: str | None) -> Campaign:
         """A copy for another backend, or for those that its parts name; each must be able to do what its part needs.
 
         Raises RackspanError (exit code 4).
         """
-        parts = (p.on(backend) if isinstance(p, Outage) else p.on(backend or p.cluster.backend) for p in self.parts)
+        parts = (p.on(backend or p.cluster.backend) if isinstance(p, Workload) else p.on(backend) for p in self.parts)
         return replace(self, parts=tuple(parts))
 
 
@@ -112,7 +139,7 @@ def load(name: str, model: type[Workload] = Workload) -> Campaign:
     return Campaign(file.name, tuple(one for times, one in parts for _ in range(times)))
 
 
-def _part(campaign: Path, written: dict[str, Any], number: int, part: Part, model: type[Workload]) -> Workload | Outage:
+def _part(campaign: Path, written: dict[str, Any], number: int, part: Part, model: type[Workload]) -> AnyPart:
     where = f"parts.{number} of {campaign}"
     place = place_of(written, ["parts", number])
     line = f"line {place.line}: " if place else ""
@@ -120,7 +147,7 @@ def _part(campaign: Path, written: dict[str, Any], number: int, part: Part, mode
         observed = f"{line}no fault is injected into an existing cluster"
         raise usage_error(f"{where} is not valid", observed=observed, do="remove it, or run without --bootstrap-server")
     if part.scenario is not None:
-        return Outage(part.scenario)
+        return Scorecard() if part.scenario == "scorecard" else Outage(part.scenario)
     by_path = workload.is_yaml(Path(part.workload))
     path, data = workload.document(str(campaign.parent / part.workload) if by_path else part.workload)
     if isinstance(data, dict) and "parts" in data:

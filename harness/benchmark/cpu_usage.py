@@ -67,6 +67,16 @@ class CpuTicks:
         return round(sum(after[pid] - before[pid] for pid in wanted) / _PER_SECOND, 6)
 
 
+def compiler_seconds(pids: Iterable[int]) -> dict[int, float]:
+    """The CPU time so far of the JIT compiler threads of these JVMs, by thread id."""
+    found = {}
+    for thread in (thread for pid in pids for thread in Path(f"/proc/{pid}/task").glob("*")):
+        with suppress(OSError):  # it has ended
+            if b" CompilerThre" in (thread / "comm").read_bytes():
+                found[int(thread.name)] = int((thread / "schedstat").read_bytes().split()[0]) / 1e9
+    return found
+
+
 def _of_process(pid: int) -> float | None:
     """Ticks of a process and all its threads; None if it has ended.
 

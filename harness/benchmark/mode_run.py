@@ -50,7 +50,7 @@ class ModeClients:
     def wait_answered(self) -> None:
         """Waits until the paused clients have all their answers: the next mode must not share with their backlog."""
         for client in self.clients:
-            _wait_answered(client)
+            wait_answered(client)
 
     def require_acknowledged(self) -> None:
         """Raises RackspanError if every record that one of its clients has sent so far failed."""
@@ -177,7 +177,9 @@ def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list
     return [measured, replace(measured, producer=name, topic=topic, acks=acks, rate=rate, seed=seed + 1)]
 
 
-def _wait_answered(client: LoadClient) -> None:
+def wait_answered(client: LoadClient) -> None:
+    """Waits until a paused client has a response for every record."""
+
     def probe() -> bool | Pending:
         left = client.totals(_ANSWERED_S)["unanswered"]
         return left == 0 or Pending(f"{left} records without a response")

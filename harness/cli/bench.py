@@ -14,7 +14,7 @@ from harness.backends import BACKENDS
 from harness.benchmark import campaign as campaigns
 from harness.benchmark import forecast
 from harness.benchmark import workload as workloads
-from harness.benchmark.campaign import Campaign, Outage
+from harness.benchmark.campaign import AnyPart, Campaign, Outage, Scorecard
 from harness.benchmark.existing_workload import ExistingWorkload
 from harness.benchmark.workload import Workload
 from harness.cli import report
@@ -98,7 +98,7 @@ def bench(
     report.check_folder(to)
     chosen = chosen if no_control else chosen.with_controls()
     progress = ConsoleProgress()
-    backends = {part.backend if isinstance(part, Outage) else part.cluster.backend for part in chosen.parts}
+    backends = {part.cluster.backend if isinstance(part, Workload) else part.backend for part in chosen.parts}
     install([JAVA, *([NETWORKS] if "netns" in backends else [])], progress)
     if target:
         _build_clients(progress)
@@ -129,12 +129,18 @@ def _announce(chosen: Campaign, progress: ConsoleProgress) -> None:
     """Says what the parts will take. Raises RackspanError (exit code 2) for one that cannot be recorded."""
     total = 0.0
     for number, part in enumerate(chosen.parts):
-        total += _SCENARIO_S + 4 * (part.seconds or 0) if isinstance(part, Outage) else forecast.seconds(part)
+        total += _expected_seconds(part)
         if isinstance(part, Workload) and part not in chosen.parts[:number]:
             forecast.schedule_seconds(part)
             progress.note(forecast.announcement(part, chosen.parts.count(part)))
-    if chosen.parts[1:] or isinstance(chosen.parts[0], Outage):
+    if chosen.parts[1:] or not isinstance(chosen.parts[0], Workload):
         progress.note(f"{chosen.name}: about {math.ceil(total / 60)} min in total")
+
+
+def _expected_seconds(part: AnyPart) -> float:
+    if isinstance(part, Scorecard):
+        return 3 * _SCENARIO_S + 4 * part.warmup + part.rounds * (_SCENARIO_S + 30 * part.seconds)
+    return _SCENARIO_S + 4 * (part.seconds or 0) if isinstance(part, Outage) else forecast.seconds(part)
 
 
 def _existing(
@@ -191,7 +197,7 @@ def _parts(
 
 
 def _run(
-    part: Workload | Outage,
+    part: AnyPart,
     seed: int | None,
     campaign: dict[str, Any],
     progress: ConsoleProgress,
@@ -202,7 +208,10 @@ def _run(
     from harness.benchmark.outage import Stretches, run_outage
     from harness.benchmark.run import run_bench  # here: every command would wait for this import
     from harness.benchmark.stock_twin import running_pair
+    from harness.scorecard.run import run_scorecard
 
+    if isinstance(part, Scorecard):
+        return run_scorecard(report.runs_folder(), part, seed, campaign, progress)
     if isinstance(part, ExistingWorkload):
         assert target is not None
         return run_existing(report.runs_folder(), part, target, seed=seed, campaign=campaign, progress=progress)

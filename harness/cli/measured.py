@@ -13,10 +13,15 @@ def require_measured(document: dict[str, Any], page: Path) -> None:
     """Raises RackspanError if a run is not on the page, a mode has no result, or a scene lost records on Rackspan."""
     problems = [f"{error['what']} ({error['observed']})" for error in document["skipped"]]
     for run in document["runs"]:
-        found = _of_benchmark(run["bench"]) if run["bench"] else _of_scene(run["outage"]["durability"])
-        problems += [f"{run['name']}: {problem}" for problem in found]
+        problems += [f"{run['name']}: {problem}" for problem in _of_run(run)]
     if problems:
         raise RackspanError("the measurement failed", observed="; ".join(problems), do=f"see the details in {page}")
+
+
+def _of_run(run: dict[str, Any]) -> Iterator[str]:
+    if "scorecard" in run:
+        return (f"no result for {title!r}" for title in run["scorecard"]["missing"])
+    return _of_benchmark(run["bench"]) if run["bench"] else _of_scene(run["outage"]["durability"])
 
 
 def _of_benchmark(data: dict[str, Any]) -> Iterator[str]:

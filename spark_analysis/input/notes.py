@@ -134,6 +134,22 @@ class _Block(_Read):
     saturated: str | None = None
 
 
+class _Sample(_Read):
+    load: str
+    role: str
+    round: Int32
+    rtt_ms: float
+    block: Int32 | None = None
+    seconds: float = Field(default=1, gt=0)
+    brokers_cpu_s: float = 0
+    acked_per_s: float = 0
+    cycle_s: float | None = None
+    rate: Int = 0
+    transaction_s: float = 0
+    rack_s: float = 0
+    controller_rack_s: float = 0
+
+
 class _Event(_Read):
     t_ns: Int
     mono_ns: Int
@@ -174,6 +190,7 @@ _NOTES: dict[str, type[_Read]] = {
     "observer-failed": _ObserverFailed,
     "degrades": _Degrades,
     "ledger": _Ledger,
+    "sample": _Sample,
     "setup": _Setup,
     "transactions": _Transactions,
 }

@@ -20,8 +20,11 @@ from spark_analysis.report.benchmark.trials import over_trials
 from spark_analysis.report.benchmark.warnings import bench_warnings
 from spark_analysis.report.outage_raw import OutageRaw
 from spark_analysis.report.questions import questions
+from spark_analysis.report.scorecard import table as scorecard_table
+from spark_analysis.report.scorecard.raw import SCORECARD, ScorecardRaw
 from spark_analysis.report.section import Section
 
+AnyRaw = Raw | OutageRaw | ScorecardRaw
 _SHOWN = ("run_id", "name", "kind", "state", "failure", "seed", "spec", "versions", "patches", "host")
 # What of a run's manifest the page needs.
 MANIFEST = (*_SHOWN, "schema_version", "started_ns", "plan")
@@ -64,14 +67,16 @@ def assembled(parts: list[dict[str, Any]], made: Mapping[str, Any]) -> dict[str,
     }
 
 
-def of_files(facts: Mapping[str, Any], tables: Mapping[str, pa.Table]) -> Raw | OutageRaw:
+def of_files(facts: Mapping[str, Any], tables: Mapping[str, pa.Table]) -> AnyRaw:
     """The raw data of a run from what files keep of it."""
     if facts["page"] == BENCH:
         return bench_raw.of_files(facts, tables)
+    if facts["page"] == SCORECARD:
+        return ScorecardRaw(facts["manifest"], facts["events"], tables)
     return outage_raw.of_files(facts, tables)
 
 
-def part(raw: Raw | OutageRaw) -> Section:
+def part(raw: AnyRaw) -> Section:
     """One run's part of the document, and the tables behind it."""
     found: dict[str, Any] = {name: raw.manifest[name] for name in _SHOWN}
     found["started"] = f"{datetime.fromtimestamp(raw.manifest['started_ns'] / 1e9, UTC):%Y-%m-%d %H:%M:%S} UTC"
@@ -89,6 +94,10 @@ def part(raw: Raw | OutageRaw) -> Section:
         found["findings"] += conditions.findings(found["spec"], measured.data["compression"])
         found["warnings"] += bench_warnings(raw.id, measured.data)
         return Section(found, measured.tables)
+    if isinstance(raw, ScorecardRaw):
+        found[SCORECARD] = scorecard_table.scorecard(raw.samples())
+        found["findings"] = scorecard_table.findings(found[SCORECARD])
+        return Section(found, {f"{SCORECARD}_{name}": table for name, table in raw.tables.items()})
     timed = outage.section(raw)
     found["outage"] = timed.data
     found["findings"] = words.outage_findings(timed.data)
@@ -100,7 +109,7 @@ def _producer_fields() -> list[str]:
     return list(next(e["data"] for e in known if (e["kind"], e["name"]) == ("note", "producer")))
 
 
-def _warnings(raw: Raw | OutageRaw) -> list[str]:
+def _warnings(raw: AnyRaw) -> list[str]:
     state = raw.manifest["state"]
     if state == "running":
         return [f"{raw.id} did not finish: its figures cover only the time until it was interrupted."]

@@ -7,6 +7,7 @@ from typing import Any
 
 from spark_analysis.report import words
 from spark_analysis.report.markdown_table import table
+from spark_analysis.report.scorecard import table as scorecard_table
 
 _GOAL = ("", "ratio", "theory", "goal", "floor", "measured", "95 % interval", "noise")
 _MACHINE = {"cpus": "{} CPUs", "kernel": "Linux {}"}
@@ -29,6 +30,8 @@ def summary(document: dict[str, Any]) -> str:
         if run["bench"]:
             data = run["bench"]
             parts += [_goals(data), _steps(data["knee"]) if data.get("knee") else _latency(data), _ratios(data)]
+        if "scorecard" in run:
+            parts += [table(scorecard_table.HEAD, scorecard_table.texts(run["scorecard"]))]
         parts += [_provenance(run)]
     return "\n\n".join(part for part in parts if part) + "\n"
 

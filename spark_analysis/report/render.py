@@ -13,6 +13,8 @@ from markupsafe import Markup
 from spark_analysis.html_templates import rendered
 from spark_analysis.report import charts, first_screen, forest, plots, question_charts, vega, words
 from spark_analysis.report.benchmark import benchmark_charts
+from spark_analysis.report.scorecard import chart as scorecard_chart
+from spark_analysis.report.scorecard import table as scorecard_table
 
 _TEMPLATES = Path(__file__).parent / "templates"
 _FILTERS: dict[str, Callable[..., Any]] = {
@@ -72,6 +74,7 @@ def page(document: dict[str, Any], drawn: Pictures | None = None) -> str:
         narrow_ratios=Markup(_ratios(document, forest.NARROW)),
         answers={q["id"]: Markup(question_charts.picture(q)) for q in document.get("questions", [])},
         words=words,
+        scorecard=scorecard_table,
     )
 
 
@@ -95,7 +98,7 @@ def _pictures(run: dict[str, Any]) -> dict[str, str]:
         return {} if "setups" in run["outage"] else {"outage": charts.outage(run["outage"], name)}
     if run["bench"]:
         return benchmark_charts.pictures(run["bench"], name)
-    return {}
+    return scorecard_chart.pictures(run["scorecard"], name) if "scorecard" in run else {}
 
 
 def _plots(run: dict[str, Any], pictures: Container[str]) -> dict[str, Markup]:

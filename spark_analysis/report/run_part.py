@@ -13,11 +13,11 @@ from pyspark.sql import DataFrame, SparkSession
 
 from spark_analysis.errors import AnalysisError
 from spark_analysis.input.folders import Folder
-from spark_analysis.input.ingest import open_run
+from spark_analysis.input.ingest import open_run, read_table
 from spark_analysis.report import document, outage_records
 from spark_analysis.report.benchmark import from_records
-from spark_analysis.report.benchmark.raw import BENCH, Raw
-from spark_analysis.report.outage_raw import OutageRaw
+from spark_analysis.report.benchmark.raw import BENCH
+from spark_analysis.report.scorecard import raw as scorecard_raw
 from spark_analysis.statistics import histograms
 
 
@@ -27,7 +27,7 @@ class RunPart:
 
     data: dict[str, Any]
     tables: Mapping[str, DataFrame | pa.Table]
-    raw: Raw | OutageRaw
+    raw: document.AnyRaw
 
 
 def part_of(spark: SparkSession, folder: Folder) -> RunPart:
@@ -40,11 +40,13 @@ def part_of(spark: SparkSession, folder: Folder) -> RunPart:
         )
     run = open_run(spark, folder)
     try:
-        raw: Raw | OutageRaw
+        raw: document.AnyRaw
         more: Mapping[str, DataFrame | pa.Table] = {}
         manifest = {name: run.manifest[name] for name in document.MANIFEST}
         if run.manifest["kind"] == BENCH:
             raw = from_records.raw_of(spark, run, manifest)
+        elif run.manifest["kind"] == scorecard_raw.SCORECARD:
+            raw = scorecard_raw.raw_of(manifest, run.events, read_table(spark, folder.path, histograms.TABLE).toArrow())
         else:
             raw, more = outage_records.raw_of(run, manifest)
         made = document.part(raw)

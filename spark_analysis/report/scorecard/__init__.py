@@ -1,0 +1,1 @@
+"""The page section of the scenario `scorecard`: one table and one chart."""

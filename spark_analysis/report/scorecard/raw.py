@@ -1,0 +1,60 @@
+"""The raw data of a scorecard: its samples, and the latencies that the clients counted during them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from spark_analysis.statistics import counts, histograms
+
+SCORECARD = "scorecard"
+Sample = dict[str, Any]
+
+
+@dataclass(frozen=True)
+class ScorecardRaw:
+    """The tables `latency` and `received` count records by block and by µs until the response, or until consumed."""
+
+    manifest: dict[str, Any]
+    events: list[dict[str, Any]]
+    tables: Mapping[str, pa.Table]
+
+    @property
+    def id(self) -> str:
+        return str(self.manifest["run_id"])
+
+    @property
+    def facts(self) -> dict[str, Any]:
+        return {"page": SCORECARD, "manifest": self.manifest, "events": self.events}
+
+    def samples(self) -> list[Sample]:
+        """The samples with all figures that follow from them."""
+        found = [_with_cpu(event["data"]) for event in self.events if event["name"] == "sample"]
+        by_block = {sample.get("block"): sample for sample in found}
+        latency = counts.with_unanswered(self.tables["latency"])
+        received = counts.with_missing(self.tables["received"], latency, ["block"])
+        for name, table in (("latency", latency), ("received", received)):
+            for key, values, records in counts.groups(table, ["block"]):
+                p50, p99 = counts.quantile(values, records, (500, 990))
+                by_block[key["block"]] |= {f"{name}_p50_ms": p50 / 1000, f"{name}_p99_ms": p99 / 1000}
+        return found
+
+
+def raw_of(manifest: dict[str, Any], events: list[dict[str, Any]], counted: pa.Table) -> ScorecardRaw:
+    """Keeps only the blocks of samples. Others served to tune stock Kafka."""
+    notes = [event for event in events if event["kind"] == "note" and event["name"] in ("sample", "producer")]
+    blocks = pa.array([note["data"].get("block") for note in notes], pa.int32())
+    kept = counted.filter(pc.field("block").isin(blocks))
+    received = histograms.end_to_end(kept).drop_columns("part")
+    return ScorecardRaw(manifest, notes, {"latency": histograms.latencies(kept), "received": received})
+
+
+def _with_cpu(sample: Sample) -> Sample:
+    if "brokers_cpu_s" not in sample:
+        return dict(sample)
+    share, rate = sample["brokers_cpu_s"] / sample["seconds"], sample.get("acked_per_s")
+    return sample | {"cpu_ms_per_s": 1e3 * share, "cpu_us": 1e6 * share / rate if rate else None}
