@@ -42,6 +42,7 @@ public final class PartitionHooks {
     private final ElectableGate electable;
     private final EarlyRemovalGate earlyRemoval;
     private final ThrottleExemptions exemptions;
+    private final SequenceGaps gaps;
 
     /** @param partition is still being constructed, so only its constructor's arguments may be read here */
     public PartitionHooks(Partition partition, RackGates racks, AckQuorum quorum, MetadataCache metadata,
@@ -62,6 +63,7 @@ public final class PartitionHooks {
         this.electable = gates.electable();
         this.earlyRemoval = gates.earlyRemoval();
         this.exemptions = new ThrottleExemptions(metadata, partition.replicaLagTimeMaxMs(), time);
+        this.gaps = new SequenceGaps(partition, racks, metadata, StallWatch.of(listener), time);
     }
 
     public QuorumGates quorumGates() {
@@ -76,10 +78,15 @@ public final class PartitionHooks {
         return exemptions;
     }
 
+    public SequenceGaps sequenceGaps() {
+        return gaps;
+    }
+
     /** The partition has taken over metadata in which this broker leads. Needs the write lock. */
     public void madeLeader(PartitionRegistration registration, boolean isNewLeader) {
         if (isNewLeader) {
             quorum.startTerm();
+            gaps.startTerm();
         }
         earlyRemoval.metadataChanged(partition.getLeaderEpoch());
         exemptions.update(registration);
@@ -161,6 +168,7 @@ public final class PartitionHooks {
      * one of a leader epoch confirms the log end that was known before.
      */
     public boolean fetched(Replica follower, long endBefore, long fetchTimeMs) {
+        gaps.fetched(fetchTimeMs);
         if (!gates.isActive()) {
             return false;
         }
