@@ -76,7 +76,7 @@ class Scorecard:
     backend: str = "netns"
     rounds: int = 6
     seconds: float = 3
-    warmup: float = 80
+    warmup: float = 60
 
     def changed(self, *, rounds: int | None, seconds: float | None, warmup: float | None) -> Scorecard:
         """A copy with the lengths that are given."""

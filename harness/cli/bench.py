@@ -139,7 +139,7 @@ def _announce(chosen: Campaign, progress: ConsoleProgress) -> None:
 
 def _expected_seconds(part: AnyPart) -> float:
     if isinstance(part, Scorecard):
-        return 3 * _SCENARIO_S + 4 * part.warmup + part.rounds * (_SCENARIO_S + 30 * part.seconds)
+        return 3 * _SCENARIO_S + 7 * part.warmup + part.rounds * (_SCENARIO_S + 30 * part.seconds)
     return _SCENARIO_S + 4 * (part.seconds or 0) if isinstance(part, Outage) else forecast.seconds(part)
 
 

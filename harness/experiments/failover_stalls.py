@@ -12,7 +12,7 @@ import sys
 import time
 from collections.abc import Sequence
 from contextlib import ExitStack
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -51,7 +51,7 @@ _ACKNOWLEDGED = pc.field("result") == "OK"
 
 @dataclass(frozen=True)
 class Stalls:
-    """The seconds of one trial.
+    """The seconds of one trial, and the records per second during its kills.
 
     `transaction_s` is the longest time between two commits while a follower hangs. The others are the latency of the
     slowest write when a rack that leads a third of the partitions is killed, without and with the active controller.
@@ -60,17 +60,19 @@ class Stalls:
     transaction_s: float
     rack_s: float
     controller_rack_s: float
+    rate: float
 
 
-def stalls(distribution: str, rate: float, folder: Path) -> Stalls:
+def stalls(distribution: str, rate: float | None, folder: Path) -> Stalls:
     """Runs one trial with `rate` records per second during the kills, and leaves the logs in `folder`.
 
+    Without a rate it takes half of the peak that it measures on its own cluster.
     Raises RackspanError if an acknowledged record is missing, a fault did not happen, or a stall did not end.
     """
-    if distribution not in (OURS, STOCK) or rate <= 0:
+    if distribution not in (OURS, STOCK) or (rate is not None and rate <= 0):
         raise usage_error(
             "cannot measure the stalls",
-            observed=f"distribution {distribution!r} at {rate:g} records/s",
+            observed=f"distribution {distribution!r} at {rate} records/s",
             do=f"name {OURS} or {STOCK}, and a positive rate",
         )
     folder.mkdir(parents=True, exist_ok=True)
@@ -122,7 +124,7 @@ class _Trial:
         *self._survivors, self._victim = sorted(cluster.plan.brokers, key=lambda node: node.rack == self._rack)
         self._bootstrap = ",".join(node.endpoint for node in self._survivors)
 
-    def run(self, rate: float) -> Stalls:
+    def run(self, rate: float | None) -> Stalls:
         order = [node.id for node in (*self._survivors, self._victim)]
         topics = Topics(self._bootstrap, seconds=_SET_UP_S)
         topics.create("__transaction_state", [order], cleanup_policy="compact")
@@ -137,6 +139,7 @@ class _Trial:
         # As in Kafka's own placement, both other racks succeed a leader.
         rotations = [ids[n:] + ids[:n] for ids in (order, order[::-1]) for n in range(len(order))]
         topics.create(TOPIC, rotations * (PARTITIONS // len(rotations)))
+        rate = rate or max(1, round(self._measure_peak() / 2))
         first, second = (self._produce(name, TOPIC, rate) for name in ("controller-rack", "rack"))
         controller_rack_s = self._kill_rack(first, with_controller=True)
         self._cluster.start(self._nodes, seconds=_SET_UP_S)
@@ -144,7 +147,17 @@ class _Trial:
 
         self._read_back([transactions])
         self._read_back([first, second])
-        return Stalls(transaction_s, rack_s, controller_rack_s)
+        return Stalls(transaction_s, rack_s, controller_rack_s, rate)
+
+    def _measure_peak(self) -> float:
+        self._cluster.wait_in_sync(_SET_UP_S)
+        closed_loop = replace(self._produce("peak", TOPIC, 1e6), unanswered_kib=8192, histogram=True, properties={})
+        with self._start(closed_loop) as client:
+            pause(_WARM_UP_S)
+            first = client.totals()
+            pause(_WARM_UP_S / 2)
+            last = client.totals()
+        return float((last["acked"] - first["acked"]) * SECOND / (last["mono_ns"] - first["mono_ns"]))
 
     def _hang_follower(self, produce: Produce) -> float:
         with self._start(produce) as client:

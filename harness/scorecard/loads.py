@@ -37,8 +37,6 @@ class Load:
     tuned_for: Literal["latency", "throughput", "commits"] | None = None
     # An exactly-once job copies the records to this topic.
     copied_to: Topic | None = None
-    # The length of a block, as a multiple of the usual one.
-    length: int = 1
 
     def at_rate(self, rate: float) -> Load:
         return replace(self, produce=self.produce and replace(self.produce, rate=rate))
@@ -64,7 +62,6 @@ TRANSACTION = Load(
     stock_rtt_ms=100,
     tuned_for="commits",
     copied_to=Topic("target", 3),
-    length=2,
 )
 IDLE = Load("idle", Topic("idle", 2000), produce=None)
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import random
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from itertools import count
 from pathlib import Path
 from statistics import median
@@ -32,13 +32,12 @@ def run_scorecard(runs: Path, plan: Scorecard, seed: int | None, campaign: dict[
     spec = {"workload": {"record": "histogram", **asdict(plan)}, "campaign": campaign, "backend": plan.backend}
     with RunFolder.create(runs, plan.name, kind=plan.name, seed=seed, spec=spec) as run:
         with running_side("rackspan", run, progress) as ours, running_side("stock", run, progress) as stock:
-            peaks = Rounds(run, plan, ours, stock, progress).measure_all()
+            Rounds(run, plan, ours, stock, progress).measure_all()
         for number in range(math.ceil(plan.rounds / 3)):
-            for side, peak in peaks.items():
-                rate = max(1, round(peak / 2))
-                with progress.step(f"failover trial {number + 1} of {side} at {rate:,} records/s"):
-                    found = stalls(side, rate, run.logs / f"failover-{side}-{number}")
-                _record(run, "failover", side, number, {"rate": rate, "rtt_ms": loads.RTT_MS, **asdict(found)})
+            for side in (ours.name, stock.name):
+                with progress.step(f"failover trial {number + 1} of {side}"):
+                    found = stalls(side, None, run.logs / f"failover-{side}-{number}")
+                _record(run, "failover", side, number, {"rtt_ms": loads.RTT_MS, **asdict(found)})
     return run.path
 
 
@@ -51,30 +50,27 @@ class Rounds:
     progress: Progress
     _blocks: count[int] = field(default_factory=count)
 
-    def measure_all(self) -> dict[str, float]:
-        """Returns the peak throughput of each side.
-
-        Heavy loads come first, because they complete the warm-up. The idle partitions would burden any later load.
-        """
-        self.warm_up()
+    def measure_all(self) -> None:
+        """Light loads come first: they leave the JIT compiler time to finish. Loads that add topics come last."""
+        for load in (loads.PEAK, loads.CONSUMER.at_rate(_WARMUP_RATE)):
+            for side in (self.ours, self.stock):
+                self._warm_up(side, load)
+        for load in (loads.ORDINARY, loads.CONSUMER, loads.LIMIT, loads.NO_DELAY):
+            self.compare(load)
         peaks = self.compare(loads.PEAK)
         for side in (self.ours, self.stock):
             self._trace_curve(side, peaks[side.name])
-        for load in (loads.ORDINARY, loads.LIMIT, loads.CONSUMER, loads.NO_DELAY):
+        for load in (loads.TRANSACTION, loads.BUSY, loads.IDLE):
             self.compare(load)
-        for load in (loads.BUSY, loads.TRANSACTION, loads.IDLE):  # these add topics
-            self.compare(load)
-        return peaks
 
-    def warm_up(self) -> None:
+    def _warm_up(self, side: Side, load: Load) -> None:
         """Stock Kafka has no delay here, so both sides handle about the same number of requests."""
-        for side in (self.ours, self.stock):
-            with (
-                self.progress.step(f"{side.name} warmed up for {self.plan.warmup:g} s"),
-                side.under(loads.CONSUMER.at_rate(_WARMUP_RATE)) as loaded,
-                loaded.sending(),
-            ):
-                pause(self.plan.warmup)
+        with (
+            self.progress.step(f"{side.name} warmed up with the load {load.name}"),
+            side.under(replace(load, stock_rtt_ms=0)) as loaded,
+            loaded.sending(),
+        ):
+            pause(self.plan.warmup)
 
     def compare(self, load: Load) -> dict[str, float]:
         """Each round has one block of Rackspan and two of stock Kafka. Returns each side's median throughput."""
@@ -92,15 +88,15 @@ class Rounds:
         return {side.name: median(rates[side.name]) for side in (self.ours, self.stock)}
 
     def _prepare(self, ours: Loaded, stock: Loaded) -> None:
-        """Gives stock Kafka its best number of fetchers, and lets both sides adapt to the load."""
+        """Gives stock Kafka its best number of fetchers, and lets Rackspan adapt to the load for about as long."""
         costs = {}
         for fetchers in _FETCHERS if stock.load.tuned_for else ():
             self.stock.set_fetchers(fetchers)
             costs[fetchers] = _cost(stock.load, self._block(stock))
         self.stock.set_fetchers(min(costs, key=costs.__getitem__, default=1))
-        with ours.sending(), stock.sending():
-            pause(self.plan.warmup / 4)
-        wait_until_calm(0.3, math.ceil(self.plan.warmup / 4), seconds=1)
+        with ours.sending():
+            pause(self.plan.warmup / 3)  # a follower looks for a distant leader every 10 s
+        wait_until_calm(0.3, math.ceil(self.plan.warmup / 2), seconds=1)
 
     def _trace_curve(self, side: Side, peak: float) -> None:
         for number, share in enumerate(_SHARES_OF_PEAK):
@@ -111,7 +107,7 @@ class Rounds:
                 _record(self.run, loads.CURVE.name, side.name, number, self._block(loaded))
 
     def _block(self, loaded: Loaded) -> dict[str, Any]:
-        observed = loaded.block(next(self._blocks), self.plan.seconds * loaded.load.length)
+        observed = loaded.block(next(self._blocks), self.plan.seconds)
         return observed | {"fetchers": loaded.side.fetchers}
 
 

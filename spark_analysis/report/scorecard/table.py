@@ -24,7 +24,7 @@ def scorecard(samples: Sequence[Sample]) -> dict[str, Any]:
         "missing": [cell.title for cell, row in found if not row],
         "curve": [{name: sample[name] for name in _POINT} for sample in curve],
         "fetchers": {s["load"]: s["fetchers"] for s in samples if s["role"] == "control"},
-        "failover_rates": {s["role"]: s["rate"] for s in samples if s["load"] == "failover"},
+        "failover_rates": [[s["role"], s["rate"]] for s in samples if s["load"] == "failover"],
     }
 
 
@@ -89,7 +89,7 @@ def findings(data: dict[str, Any]) -> list[str]:
     lists = {
         "Not measured": data["missing"],
         "Fetchers of stock Kafka": [f"{load} {count}" for load, count in data["fetchers"].items()],
-        "Records/s during the failovers": [f"{side} {rate:,}" for side, rate in data["failover_rates"].items()],
+        "Records/s during the failovers": [f"{side} {rate:,}" for side, rate in data["failover_rates"]],
     }
     return [f"{title}: {'; '.join(items)}." for title, items in lists.items() if items]
 
