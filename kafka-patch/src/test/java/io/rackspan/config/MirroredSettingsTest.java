@@ -24,7 +24,8 @@ final class MirroredSettingsTest {
             filter.configure(properties);
             List<String> copied =
                 LogConfig.configNames().stream().filter(filter::shouldReplicateConfigProperty).toList();
-            assertEquals(List.of(), copied.stream().filter(name -> name.matches("min\\.insync.*|acks.*")).toList());
+            String ours = "min\\.insync.*|acks.*|max\\.decompressed.*";
+            assertEquals(List.of(), copied.stream().filter(name -> name.matches(ours)).toList());
             assertTrue(copied.contains("retention.ms"));
         }
     }

@@ -34,7 +34,7 @@ final class QueuedAdditionsTest {
     private final RackRules rules = mock(RackRules.class);
     private final Queue<Runnable> ready = new ArrayDeque<>();
     private final Queue<Runnable> timeouts = new ArrayDeque<>();
-    private final QueuedAdditions additions = new QueuedAdditions(() -> rules, time,
+    private final QueuedAdditions additions = new QueuedAdditions(() -> rules, this::wakeFollowers, time,
         mock(ScheduledExecutorService.class, call -> {
             (call.getArguments().length == 1 ? ready : timeouts).add(call.getArgument(0));
             return null;
@@ -42,6 +42,11 @@ final class QueuedAdditionsTest {
     private final List<Set<TopicPartition>> added = new ArrayList<>();
     private final List<Errors> responses = new ArrayList<>();
     private Errors verdict = CONCURRENT_TRANSACTIONS;
+    private int replicated;
+
+    private void wakeFollowers() {
+        replicated = added.size();
+    }
 
     private void add(TopicPartition partition, long producerId, int epoch) {
         additions.add("job", producerId, (short) epoch, Set.of(partition), responses::add, (partitions, respond) -> {
@@ -69,6 +74,7 @@ final class QueuedAdditionsTest {
         end(written, NONE);
         end(timeouts.remove(), NONE);
         assertEquals(List.of(Set.of(FIRST, SECOND)), added);
+        assertEquals(1, replicated);
         assertEquals(List.of(NONE, NONE), responses);
     }
 

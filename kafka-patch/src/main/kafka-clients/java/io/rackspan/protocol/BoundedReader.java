@@ -40,7 +40,8 @@ public final class BoundedReader extends ByteBufferAccessor {
 
     @Override
     public int remaining() {
-        if (lastLength > MAX_ARRAY_LENGTH) {
+        // Kafka itself rejects an array with more elements than there are bytes.
+        if (lastLength > MAX_ARRAY_LENGTH && lastLength <= super.remaining()) {
             throw new SchemaException("An array has " + lastLength + " elements, but the limit is " + MAX_ARRAY_LENGTH);
         }
         return super.remaining();

@@ -74,16 +74,19 @@ public final class QueuedAdditions {
     }
 
     private final Supplier<RackRules> rules;
+    private final Runnable wakeFollowers;
     private final Time time;
     private final ScheduledExecutorService executor;
     private final Map<String, Write> writes = new HashMap<>();
 
-    public QueuedAdditions(Supplier<RackRules> rules, Time time) {
-        this(rules, time, newExecutor());
+    /** @param wakeFollowers runs the actions that an append queues, as a handler does after each request */
+    public QueuedAdditions(Supplier<RackRules> rules, Runnable wakeFollowers, Time time) {
+        this(rules, wakeFollowers, time, newExecutor());
     }
 
-    QueuedAdditions(Supplier<RackRules> rules, Time time, ScheduledExecutorService executor) {
+    QueuedAdditions(Supplier<RackRules> rules, Runnable wakeFollowers, Time time, ScheduledExecutorService executor) {
         this.rules = rules;
+        this.wakeFollowers = wakeFollowers;
         this.time = time;
         this.executor = executor;
     }
@@ -144,6 +147,7 @@ public final class QueuedAdditions {
         writes.remove(transactionalId, write);
         if (write.waiting != null) {
             executor.execute(write.waiting::submit);
+            executor.execute(wakeFollowers);
             write.waiting = null;
         }
     }
