@@ -45,8 +45,9 @@ final class BoundedReaderTest {
     }
 
     private static ApiMessage tagged(ApiMessage message, int fields) {
-        for (int tag = 0; tag < fields; tag++)
+        for (int tag = 0; tag < fields; tag++) {
             message.unknownTaggedFields().add(new RawTaggedField(tag, new byte[0]));
+        }
         return message;
     }
 

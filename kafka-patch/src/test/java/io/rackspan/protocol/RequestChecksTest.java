@@ -190,7 +190,8 @@ public final class RequestChecksTest {
     @Test
     void unauthorizedChangeLoadsNoProvider() {
         changesDenied = true;
-        assertFutureThrows(ClusterAuthorizationException.class, setDefaults(admin, provider("", WatchedProvider.class)));
+        assertFutureThrows(ClusterAuthorizationException.class,
+            setDefaults(admin, provider("", WatchedProvider.class)));
         assertFalse(providerLoaded);
     }
 
@@ -220,7 +221,8 @@ public final class RequestChecksTest {
         }
         assertFalse(providerLoaded);
         setDefaults(admin, provider("", FileConfigProvider.class)).get();
-        TestUtils.waitForCondition(() -> broker.metadataCache().config(DEFAULTS).containsKey("config.providers.p.class"),
+        TestUtils.waitForCondition(
+            () -> broker.metadataCache().config(DEFAULTS).containsKey("config.providers.p.class"),
             WAIT_MS, "the provider did not reach the broker");
         System.setProperty(ALLOWLIST, "none");
         setDefaults(admin, Map.of("log.retention.ms", "86400000")).get();
