@@ -19,6 +19,20 @@ final class StreamWindowTest {
     }
 
     @Test
+    void aLastingQueueWidensTheGapAndOneLateResponseHardlyDoes() {
+        long ms = 1_000_000;
+        StreamWindow starved = new StreamWindow(20 * ms, 500 * ms, 0);
+        starved.responded(45 * ms, 1, 0);
+        assertEquals(2 * ms, starved.gapNanos());
+        for (long[] roundTripAndGap : new long[][] {{80, 30}, {900, 50}, {21, 2}}) {
+            for (int response = 0; response < 40; response++) {
+                starved.responded(roundTripAndGap[0] * ms, 1, 0);
+            }
+            assertEquals(roundTripAndGap[1], (double) starved.gapNanos() / ms, 0.5);
+        }
+    }
+
+    @Test
     void anIdleStreamHasOneRequest() {
         assertEquals(1, new StreamWindow(120 * MS, 500 * MS, 0).requests(0));
         assertEquals(2, busy(120).requests(1000 * MS));

@@ -30,8 +30,8 @@ public final class StreamConnection implements BlockingSend {
 
     private static final long POLL_MS = 1000;
 
-    /** A response, and the time since its request was sent. */
-    record Arrival(FetchResponse response, long latencyNanos) {
+    /** A response, and when its request was sent. */
+    record Arrival(FetchResponse response, long sentNanos) {
     }
 
     private final BrokerBlockingSender sender;
@@ -151,7 +151,7 @@ public final class StreamConnection implements BlockingSend {
             if (!(response.responseBody() instanceof FetchResponse body)) {
                 throw new IOException("Connection to " + node + " was disconnected before the response was read");
             }
-            arrived.add(new Arrival(body, System.nanoTime() - sentNanos.removeFirst()));
+            arrived.add(new Arrival(body, sentNanos.removeFirst()));
         }
     }
 }

@@ -13,6 +13,9 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>With many busy partitions every gap ends in a response, and every response in further produce requests. The gap
  * then grows, which saves CPU time and adds at most an eighth of the round trip to the mean latency.
+ *
+ * <p>If a broker is short of CPU, small responses queue, and each record waits for all of them. The gap therefore also
+ * grows to half of the delay above the round trip, which leaves about two responses in that queue.
  */
 final class StreamWindow {
 
@@ -25,6 +28,9 @@ final class StreamWindow {
     private static final long GAP_PER_PARTITION_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
     private static final int MIN_RESPONSES_PER_ROUND_TRIP = 4;
     private static final double NEWEST_RESPONSE_WEIGHT = 0.125;
+    /** A full link causes longer delays too, which fewer responses would not shorten. */
+    private static final long MAX_QUEUE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final double SHORTER_QUEUE_WEIGHT = 0.25;
     /** The round trip is the minimum of this period and the one before, so it can rise again. */
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -35,6 +41,8 @@ final class StreamWindow {
     private int lastBusy;
     /** The moving average of the partitions with records in a response. */
     private double busyPartitions;
+    /** The moving average of the delay above the round trip. It falls faster than it rises. */
+    private double queueNanos;
     private long periodStartNanos;
     private long roundTripNanos;
     private long previousRoundTripNanos;
@@ -55,6 +63,8 @@ final class StreamWindow {
             roundTripNanos = Long.MAX_VALUE;
         }
         roundTripNanos = Math.min(roundTripNanos, Math.max(0, roundTrip));
+        long queued = Math.min(MAX_QUEUE_NANOS, Math.max(0, roundTrip - roundTripNanos()));
+        queueNanos += (queued < queueNanos ? SHORTER_QUEUE_WEIGHT : NEWEST_RESPONSE_WEIGHT) * (queued - queueNanos);
         busyPartitions += NEWEST_RESPONSE_WEIGHT * (partitions - busyPartitions);
         if (partitions > 0) {
             lastBusy = (lastBusy + 1) % MAX_REQUESTS;
@@ -69,7 +79,8 @@ final class StreamWindow {
     long gapNanos() {
         long least = Math.max(MIN_GAP_NANOS, roundTripNanos() / RESPONSES_PER_ROUND_TRIP);
         long forLoad = (long) (busyPartitions * GAP_PER_PARTITION_NANOS);
-        return Math.max(least, Math.min(forLoad, roundTripNanos() / MIN_RESPONSES_PER_ROUND_TRIP));
+        long usual = Math.max(least, Math.min(forLoad, roundTripNanos() / MIN_RESPONSES_PER_ROUND_TRIP));
+        return Math.max(usual, (long) queueNanos / 2);
     }
 
     /** The number of requests to keep in flight: about as many as records will use before they expire. */

@@ -190,7 +190,8 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         }
         Map<TopicPartition, FetchResponseData.PartitionData> accepted = stream.accept(response.data());
         long withRecords = accepted.values().stream().filter(data -> FetchResponse.recordsSize(data) > 0).count();
-        window.responded(arrival.latencyNanos() - fields.heldNanos(), withRecords, System.nanoTime());
+        long now = System.nanoTime();
+        window.responded(now - arrival.sentNanos() - fields.heldNanos(), withRecords, now);
         return accepted;
     }
 
