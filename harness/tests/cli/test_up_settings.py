@@ -46,6 +46,7 @@ def test_each_distribution_knows_its_own_settings() -> None:
         "min.insync.racks.strict.placement",
         "min.insync.racks.shadow",
         "acks.all.scope",
+        "max.decompressed.message.bytes",
         "min.insync.replicas.inconsistent.action",
         "produce.read.ahead.enable",
         "produce.read.ahead.non.idempotent.enable",
