@@ -35,9 +35,9 @@ from harness.load.command import Produce, Read
 from harness.load.records import read_acks, read_reads
 from harness.load.resident import ResidentClient, resident_client
 from harness.spec.cluster_spec import ClusterSpec, parse
+from harness.spec.profiles import KERNEL_BUFFERS
 
 RTT, PARTITIONS, RECORD_BYTES = "20ms", 24, 1000
-_BUFFERS = ("socket.send.buffer.bytes", "socket.receive.buffer.bytes", "replica.socket.receive.buffer.bytes")
 # Kafka's defaults, where the load client has others.
 _LINGER_MS, _CLIENT = 5, {"max.block.ms": "60000", "buffer.memory": str(32 << 20)}
 _WARM_UP_S, _WARM_UP_TRANSACTIONS = 6.0, 40
@@ -87,7 +87,7 @@ def stalls(distribution: str, rate: float | None, folder: Path) -> Stalls:
 def distant_spec(distribution: str) -> ClusterSpec:
     """Three racks, each with a broker and a controller, whose kernel sizes the socket buffers."""
     near = spec(FAULTS["controller-killed"], distribution)
-    broker = near.broker | dict.fromkeys(_BUFFERS, "-1")
+    broker = near.broker | KERNEL_BUFFERS
     return parse(near.model_dump() | {"name": "failover-stalls", "links": {"default": RTT}, "broker": broker})
 
 

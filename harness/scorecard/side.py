@@ -29,12 +29,12 @@ from harness.load.resident import ResidentClient, resident_client
 from harness.run_folder.run_folder import RunFolder
 from harness.scorecard.loads import INTERNAL_TOPICS, RTT_MS, Load, Topic
 from harness.spec.cluster_spec import ClusterSpec, parse
+from harness.spec.profiles import KERNEL_BUFFERS
 
 _RACKS = ("a", "b", "c")
-_BUFFERS = ("socket.send.buffer.bytes", "socket.receive.buffer.bytes", "replica.socket.receive.buffer.bytes")
 _BROKER = {
     MIN_REPLICAS: 2,
-    **dict.fromkeys(_BUFFERS, -1),
+    **KERNEL_BUFFERS,
     # The peak load would otherwise fill the disk.
     "log.segment.bytes": 32 << 20,
     "log.retention.bytes": 32 << 20,

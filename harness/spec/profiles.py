@@ -28,6 +28,13 @@ TIMEOUTS_ONLY = {
     "leader.isolation.handover.enable": "false",
 }
 
+# Kafka's fixed socket buffers limit the throughput of a distant link.
+KERNEL_BUFFERS = {
+    "socket.send.buffer.bytes": "-1",
+    "socket.receive.buffer.bytes": "-1",
+    "replica.socket.receive.buffer.bytes": "-1",
+}
+
 # Heaps of a few hundred MB and two cores for nine processes: the cleaner's default buffer alone is 128 MB.
 SMALL_MACHINE = {
     "log.cleaner.dedupe.buffer.size": "8388608",
