@@ -18,6 +18,7 @@ from harness.distribution.build import build
 from harness.distribution.locate import find
 from harness.spec.rackspan_level import formatted_level
 from harness.upstream_tests.classes import JarClasses, artifacts, matching, selection
+from harness.upstream_tests.pipelining import PIPELINING_LEVEL, pipelining_jar
 from harness.upstream_tests.start_level import start_level_jar
 from harness.upstream_tests.tables import COLUMNS, SIGNATURES, Row, Table
 from harness.upstream_tests.variants import Variant
@@ -96,6 +97,10 @@ def verify_stock(
         ),
     ] = None,
     form: FormatOption = Format.TABLE,
+    pipelining: Annotated[
+        bool,
+        typer.Option("--pipelining", help="Use read-ahead and fetch streams for all topics of the test clusters."),
+    ] = False,
 ) -> None:
     """Run Kafka's own tests on stock and patched jars. Fails if a test passes only on stock."""
     store = (store or project_root() / "build" / "upstream").absolute()
@@ -111,6 +116,12 @@ def verify_stock(
             f"invalid level {level} of rackspan.version",
             observed=f"{patched} has levels 0 to {usual}",
             do="choose one of them, with --patched rackspan",
+        )
+    if pipelining and (level < PIPELINING_LEVEL or patched != "rackspan"):
+        raise usage_error(
+            f"--pipelining needs Rackspan at level {PIPELINING_LEVEL}",
+            observed=f"{patched} at level {level}",
+            do="leave out --level and --patched",
         )
     chosen = selection(level)
     tests = artifacts(*_ROLES)
@@ -128,7 +139,9 @@ def verify_stock(
     elif tier is Tier.QUICK:
         names = matching(names, chosen.quick)
     front = None
-    if level != usual:
+    if pipelining:
+        front = pipelining_jar(ours.home / "libs", store / "pipelining.jar")
+    elif level != usual:
         front = start_level_jar(level, ours.home / "libs", store / f"start-level-{level}.jar")
     left, right = Variant("stock", find(stock), tests, store), Variant("patched", ours, tests, store, front)
     absent = {} if classes or tier is Tier.QUICK else skipped
@@ -163,3 +176,9 @@ def verify_stock(
         raise typer.Exit(Exit.FAILED)
     if any(row.failure for row in result.classes):
         raise typer.Exit(Exit.TIMEOUT)
+    if pipelining and not any(row.used for row in result.classes):
+        raise RackspanError(
+            "--pipelining had no effect",
+            observed="no test used read-ahead or a fetch stream",
+            do="pass classes that write to a cluster, or --tier full",
+        )

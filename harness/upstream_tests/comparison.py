@@ -55,6 +55,7 @@ class ClassComparison:
         parts += [f"{t}: known" for t in self.known]
         parts += [f"{t}: fails on both: {self.stock.messages.get(t, '')[:100]}" for t in self.both]
         parts += [f"{t}: passed at the second attempt" for t in self.again]
+        parts += [f"used {feature}" for feature in self.patched.used]
         return "; ".join([*parts, self.failure] if self.failure else parts)
 
 

@@ -13,7 +13,7 @@ import socket
 import subprocess
 import time
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
 
@@ -22,6 +22,7 @@ from junitparser import Error, Failure, JUnitXml
 from harness.distribution.jdk import runtime_version
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
+USED_FOLDER = "rackspan.used"  # a system property: where the JVM makes an entry for each feature that it has used
 _OPTIONS = (
     *("-Xmx2g", "-Xss4m", "-XX:+UseSerialGC"),
     "--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED",  # MiniKdc lets it read its file again
@@ -46,6 +47,7 @@ class ClassResult:
     seconds: float = 0.0
     failure: str = ""
     messages: dict[str, str] = field(default_factory=dict)
+    used: list[str] = field(default_factory=list)  # features that its JVM has recorded
 
     def count(self, what: str) -> int:
         """Number of tests with that outcome."""
@@ -65,6 +67,7 @@ class JvmRun:
             *_security_manager(),
             *(_BRIEF if len(classes) > 1 else ()),
             f"-Djava.io.tmpdir={folder / 'work' / 'tmp'}",
+            f"-D{USED_FOLDER}={folder / 'used'}",
             *_names(folder / "hosts"),
         ]
         command += ["-cp", os.pathsep.join(map(str, path)), "org.junit.platform.console.ConsoleLauncher", "execute"]
@@ -100,7 +103,8 @@ class JvmRun:
                 name: ClassResult(failure=f"exit code {code} and no report{self._last_words()}")
                 for name in self.classes
             }
-        return parse(report, self.classes)
+        used = sorted(entry.name for entry in self.folder.glob("used/*"))
+        return {name: replace(result, used=used) for name, result in parse(report, self.classes).items()}
 
     def end(self) -> None:
         """Kills the JVM and what it started."""

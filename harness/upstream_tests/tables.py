@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
@@ -54,6 +55,7 @@ class Row(BaseModel):
     again: list[str]
     note: str
     failure: str
+    used: list[str] = []
 
     @classmethod
     def of(cls, comparison: ClassComparison) -> Row:
@@ -68,6 +70,7 @@ class Row(BaseModel):
             again=list(comparison.again),
             note=comparison.note,
             failure=comparison.failure,
+            used=comparison.patched.used,
         )
 
     @property
@@ -113,6 +116,8 @@ class Table(BaseModel):
         said = f"{len(self.classes)} classes: {stock} tests pass on stock, {patched} on patched, "
         said += f"{sum(len(r.both) for r in self.classes)} fail on both, "
         said += f"{known} known difference(s), {wrong} unexplained"
+        uses = Counter(feature for row in self.classes for feature in row.used)
+        said += "".join(f", {classes} class(es) used {feature}" for feature, classes in sorted(uses.items()))
         return said + (f", {open_} not compared" if open_ else "")
 
     def data(self) -> dict[str, Any]:

@@ -1,0 +1,31 @@
+"""Read-ahead and fetch streams in the clusters of Kafka's own tests."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from harness.common.errors import Exit
+from harness.tests.support.commands import rackspan
+
+
+@pytest.mark.timeout(900)
+@pytest.mark.variant
+def test_a_replicated_write_uses_both_features(home: Path, tmp_path: Path) -> None:
+    verify = ("verify-stock", "--store", str(tmp_path), "--pipelining", "-o", "json")
+    ran = rackspan(*verify, "ReplicaFetchTest", home=home, seconds=800)
+    assert ran.returncode == 0, ran.stderr
+    assert json.loads(ran.stdout)["classes"][0]["used"] == ["read-ahead", "streams"]
+
+
+@pytest.mark.timeout(900)
+@pytest.mark.variant
+def test_a_run_that_used_neither_fails(home: Path, tmp_path: Path) -> None:
+    ran = rackspan("verify-stock", "--store", str(tmp_path), "--pipelining", "UuidTest", home=home, seconds=800)
+    assert ran.returncode == Exit.FAILED and "no effect" in ran.stderr, ran.stderr
+
+
+def test_a_level_without_them_is_refused(home: Path, tmp_path: Path) -> None:
+    ran = rackspan("verify-stock", "--store", str(tmp_path), "--pipelining", "--level", "2", home=home)
+    assert ran.returncode == Exit.USAGE and "level 3" in ran.stderr, ran.stderr
+    assert not list(tmp_path.iterdir())

@@ -1,0 +1,41 @@
+"""Read-ahead and fetch streams in Kafka's own tests.
+
+Both need a topic that requires two racks, and streams also need a distant leader. The clusters of those tests have
+neither, so a jar in front of the distribution's drops these conditions and records what a test has used.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from harness.common.paths import project_root
+from harness.upstream_tests.front_jar import front_jar
+from harness.upstream_tests.junit import USED_FOLDER
+
+PIPELINING_LEVEL = 3
+READ_AHEAD, STREAMS = "read-ahead", "streams"
+
+_SOURCES = Path("kafka-patch/src/main/kafka_2.13/java/io/rackspan")
+_ANY_TOPIC = {"rules.minRacks(partition.topic()) > 1": "true"}
+
+
+def pipelining_jar(libs: Path, jar: Path) -> Path:
+    """Writes the jar and returns it. Raises RackspanError."""
+    sources = project_root() / _SOURCES
+    edits = {
+        sources / "network/ProduceReadAhead.java": {
+            **_ANY_TOPIC,
+            "rules.minRacks(topic) > 1": "true",
+            "rate.mark();": f"rate.mark(); {_record_use(READ_AHEAD)}",
+        },
+        sources / "replication/StreamingEndPoint.java": {
+            **_ANY_TOPIC,
+            "config.getInt(PipeliningConfigs.FETCH_STREAM_MIN_RTT_MS)": "0",
+            "return accepted;": f"if (withRecords > 0) {_record_use(STREAMS)} return accepted;",
+        },
+    }
+    return front_jar(edits, libs, jar, "--pipelining")
+
+
+def _record_use(feature: str) -> str:
+    return f'new java.io.File(System.getProperty("{USED_FOLDER}"), "{feature}").mkdirs();'
