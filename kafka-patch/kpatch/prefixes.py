@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 from kpatch import compile as compiler
@@ -12,6 +12,7 @@ from kpatch.errors import KpatchError
 from kpatch.git import git
 
 _WORD = re.compile(r"\w+")
+_PACKAGE = re.compile(r"^package (io\.rackspan[\w.]*);", re.MULTILINE)
 
 
 def check(up: upstream.Upstream, sources: dict[str, Path], out: Path, say: compiler.Progress) -> int:
@@ -45,14 +46,25 @@ def check(up: upstream.Upstream, sources: dict[str, Path], out: Path, say: compi
 
 
 def needed(text: str, own: Iterable[Path]) -> frozenset[Path]:
-    """The own classes that a text names, and those that they name in turn. A class is known by its name alone."""
-    files = {file.stem: file for file in own}
-    found: set[str] = set()
-    ahead = files.keys() & _WORD.findall(text)
+    """The own classes that a text names, and those that they name in turn."""
+    code = {file: _code(file) for file in own}
+    packages = {file: "".join(_PACKAGE.findall(source)) for file, source in code.items()}
+    found: set[Path] = set()
+    ahead = _named(text, "", packages)
     while ahead:
         found |= ahead
-        ahead = {word for name in ahead for word in files.keys() & _WORD.findall(_code(files[name]))} - found
-    return frozenset(files[name] for name in found)
+        ahead = {other for file in ahead for other in _named(code[file], packages[file], packages)} - found
+    return frozenset(found)
+
+
+def _named(text: str, home: str, packages: Mapping[Path, str]) -> set[Path]:
+    """A class of another Rackspan package counts only with its package, because Kafka has classes of the same names."""
+    words = set(_WORD.findall(text))
+    return {
+        file
+        for file, package in packages.items()
+        if file.stem in words and (package in ("", home) or f"{package}.{file.stem}" in text)
+    }
 
 
 def _code(file: Path) -> str:

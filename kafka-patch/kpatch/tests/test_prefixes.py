@@ -29,6 +29,12 @@ def test_a_class_that_only_a_comment_names_is_not_needed(tmp_path: Path) -> None
     assert {file.stem for file in prefixes.needed("+ new Gate", own)} == {"Gate"}
 
 
+def test_a_kafka_class_of_the_same_name_needs_none_of_ours(tmp_path: Path) -> None:
+    own = _classes(tmp_path, Replica="package io.rackspan.tools;", Verb="package io.rackspan.tools; Replica read;")
+    assert not prefixes.needed("+ def follower: Replica", own)
+    assert prefixes.needed("+ new io.rackspan.tools.Verb", own) == set(own)
+
+
 def test_a_part_of_a_word_names_no_class(tmp_path: Path) -> None:
     assert not prefixes.needed("+ val gateHolder = Gates", _classes(tmp_path, Gate="class Gate {}"))
 
