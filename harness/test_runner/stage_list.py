@@ -157,7 +157,7 @@ def _long_stages(folder: Path) -> list[ListedStage]:
     reports = folder / "reports"
     slow = ("-m", "slow and not documents")
     beside_stock = (_COMMAND, "soak", "--against", "stock", "--seed", str(first_seed() + 1))
-    scorecard = (_COMMAND, "bench", "scorecard", "--rounds", "1", "--warmup", "15")
+    scorecard = (_COMMAND, "bench", "scorecard", "--rounds", "1", "--warmup", "36")
     stages = [
         ListedStage("differential campaign", HARNESS, lambda: (*beside_stock, "--out", str(reports / "differential"))),
         ListedStage("scorecard", (*HARNESS, *ANALYSIS), lambda: (*scorecard, "--out", str(reports / "scorecard"))),
@@ -282,8 +282,8 @@ def files_of(name: str) -> list[str]:
 
 
 def _safety_stage(file: Path) -> str | None:
-    if "@needs_release" in (project_root() / file).read_text(encoding="utf-8"):
-        return None  # building an earlier release takes minutes
+    if "system_tests.lib.releases" in (project_root() / file).read_text(encoding="utf-8"):
+        return None  # tests of earlier releases take minutes
     return next((name for name, folders in SAFETY.items() if file.parts[1] in folders), None)
 
 

@@ -1,9 +1,10 @@
-"""Distributions of earlier releases, built from the git history and cached in build/releases."""
+"""Distributions of earlier releases, ours and Apache Kafka's, cached in build/releases."""
 
 from __future__ import annotations
 
 import shutil
 import subprocess
+import tempfile
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
@@ -14,6 +15,7 @@ from harness.common.paths import locked_wait, project_root
 from harness.common.subprocesses import run
 from harness.distribution.build import gradle_command
 from harness.distribution.locate import Distribution, find
+from harness.upstream_tests.classes import artifacts
 from system_tests.lib.networks import Test
 
 
@@ -38,6 +40,23 @@ def release(commit: str) -> Distribution:
     with locked_wait(cache.with_suffix(".lock")):
         if not cache.is_dir():
             _build(commit, cache)
+    return find(str(cache))
+
+
+def older_stock() -> Distribution:
+    """Returns the official broker jars of Kafka 3.9 with the scripts of the stock distribution. It has no tools."""
+    jars = artifacts("oldbroker")
+    (broker,) = (jar.file for jar in jars if jar.name == "kafka_2.13")
+    cache = project_root() / "build" / "releases" / f"stock-{broker.stem}"
+    with locked_wait(cache.with_name(f"{cache.name}.lock")), tempfile.TemporaryDirectory(dir=cache.parent) as folder:
+        if not cache.is_dir():
+            home = Path(folder, "home")
+            for part in ("bin", "config"):
+                shutil.copytree(find("stock").home / part, home / part)
+            (home / "libs").mkdir()
+            for jar in jars:
+                shutil.copy(jar.file, home / "libs")
+            home.rename(cache)
     return find(str(cache))
 
 
