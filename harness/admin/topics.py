@@ -126,6 +126,20 @@ class Topics:
         found = client.list_offsets({where: latest}, request_timeout=self._seconds)
         return int(found[where].result(self._seconds).offset)
 
+    def wait_served(self, topic: str, partitions: int, seconds: float) -> None:
+        """Waits until all leaders of a new topic have their logs. Raises WaitTimeout.
+
+        The metadata lists a leader before that. On stock Kafka, writes that start so early can fail.
+        """
+        client = self._client()
+        latest = OffsetSpec.latest()  # type: ignore[no-untyped-call]
+        wanted = {TopicPartition(topic, index): latest for index in range(partitions)}
+
+        def is_served() -> bool:
+            return all(each.exception() is None for each in client.list_offsets(wanted, request_timeout=30).values())
+
+        wait_for(f"the leaders of {topic} to have their logs", is_served, seconds, every=0.5)
+
     def in_sync(self, topic: str) -> int:
         """Replicas in sync, the fewest of the topic's partitions. Raises KafkaException."""
         found = self._client().list_topics(topic, timeout=SECONDS).topics[topic]

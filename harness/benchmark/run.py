@@ -27,6 +27,7 @@ from harness.common.wait import pause
 from harness.distribution.known_settings import known_settings
 from harness.distribution.locate import find
 from harness.faults.process import nodes_down
+from harness.load.client import acked_per_second
 from harness.recording import awaited_sets, electable_sets, follower_fetches
 from harness.run_folder.run_folder import RunFolder
 from harness.spec import kafka_settings
@@ -326,8 +327,8 @@ def _part(
         observed |= {"isr": own.topics.in_sync(own.mode.name), "replicas": own.replicas}
     ended = mode_run.client.end()
     ended_mono_ns = time.monotonic_ns()  # counting swaps reads the metadata log, which is no part of the block
-    took, acked = (ended["mono_ns"] - begun["mono_ns"]) / 1e9, ended["acked"] - begun["acked"]
-    observed |= {"acked": acked, "acked_per_s": round(acked / took, 1), "lag_p99_us": ended["lag_p99_us"]}
+    rate, acked = acked_per_second(begun, ended), ended["acked"] - begun["acked"]
+    observed |= {"acked": acked, "acked_per_s": round(rate, 1), "lag_p99_us": ended["lag_p99_us"]}
     observed["compression_rate"] = round(mode_run.client.compression_rate(), 4)
     if workload.ramp is not None:
         observed["p99_us"] = ended["p99_us"]

@@ -30,7 +30,7 @@ from harness.experiments.failover_clients import TOPIC, TRANSACTION_RATE, TRANSA
 from harness.experiments.failover_faults import FAULTS, OURS, STOCK, spec
 from harness.experiments.failover_table import LIMIT_S
 from harness.experiments.failover_trial import SECOND, longest_gap
-from harness.load.client import LoadClient
+from harness.load.client import LoadClient, acked_per_second
 from harness.load.command import Produce, Read
 from harness.load.records import read_acks, read_reads
 from harness.load.resident import ResidentClient, resident_client
@@ -157,7 +157,7 @@ class _Trial:
             first = client.totals()
             pause(_WARM_UP_S / 2)
             last = client.totals()
-        return float((last["acked"] - first["acked"]) * SECOND / (last["mono_ns"] - first["mono_ns"]))
+        return acked_per_second(first, last)
 
     def _hang_follower(self, produce: Produce) -> float:
         with self._start(produce) as client:

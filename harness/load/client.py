@@ -20,6 +20,11 @@ class LoadClientError(RackspanError):
     """A load client did not do what was requested."""
 
 
+def acked_per_second(first: dict[str, Any], last: dict[str, Any]) -> float:
+    """The rate of acknowledgements between two status lines of a producer."""
+    return float((last["acked"] - first["acked"]) * 1e9 / (last["mono_ns"] - first["mono_ns"]))
+
+
 class LoadClient(ABC):
     """One running client. `log` has what it wrote to stderr; `status` is called with every status line as it comes."""
 

@@ -11,9 +11,6 @@ from itertools import combinations, count
 from pathlib import Path
 from typing import Any
 
-from confluent_kafka import TopicPartition
-from confluent_kafka.admin import AdminClient, OffsetSpec  # type: ignore[attr-defined]
-
 from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
 from harness.benchmark.cpu_usage import CpuTicks, compiler_seconds
 from harness.benchmark.load_clients import LoadClients, load_clients
@@ -21,9 +18,9 @@ from harness.benchmark.mode_run import wait_answered
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError
 from harness.common.progress import Progress
-from harness.common.wait import pause, wait_for
+from harness.common.wait import pause
 from harness.distribution.locate import find
-from harness.load.client import LoadClient
+from harness.load.client import LoadClient, acked_per_second
 from harness.load.command import Copy
 from harness.load.resident import ResidentClient, resident_client
 from harness.run_folder.run_folder import RunFolder
@@ -121,19 +118,8 @@ class Side:
         if topic not in self._created:
             policy = "compact" if topic in INTERNAL_TOPICS else "delete"
             self._topics().create(topic.name, topic.assignment, cleanup_policy=policy)
-            self._wait_until_served(topic)
+            self._topics().wait_served(topic.name, topic.partitions, 300)
             self._created.add(topic)
-
-    def _wait_until_served(self, topic: Topic) -> None:
-        """The metadata lists a leader before it has its log. On stock Kafka, writes that start then can fail."""
-        admin = AdminClient({"bootstrap.servers": self.cluster.bootstrap, "log_level": 0})
-        latest = OffsetSpec.latest()  # type: ignore[no-untyped-call]
-        wanted = {TopicPartition(topic.name, index): latest for index in range(topic.partitions)}
-
-        def is_served() -> bool:
-            return all(each.exception() is None for each in admin.list_offsets(wanted, request_timeout=30).values())
-
-        wait_for(f"the leaders of {topic.name} to have their logs", is_served, 300, every=0.5)
 
     def _topics(self) -> Topics:
         self.cluster.backend.enter()  # the other cluster has the same addresses in a network of its own
@@ -180,8 +166,7 @@ class Loaded:
         if begun and ended:
             if ended["errors"]:
                 raise self._failed(f"records failed: {ended['errors']}")
-            rate = (ended["acked"] - begun["acked"]) * 1e9 / (ended["mono_ns"] - begun["mono_ns"])
-            observed |= {"acked_per_s": rate, "p99_us": ended["p99_us"]}
+            observed |= {"acked_per_s": acked_per_second(begun, ended), "p99_us": ended["p99_us"]}
         return {"block": number, "rtt_ms": self.rtt_ms, **before.until(after), **observed}
 
     def _next_commit(self) -> dict[str, Any]:
