@@ -29,8 +29,7 @@ class TieredStorage(RackTest):
     def test_records_survive_an_outage_a_recovery_and_new_disks(self) -> None:
         """Each step begins with segments that exist only in the remote store."""
         with tempfile.TemporaryDirectory(prefix="rackspan-tiered-") as store:
-            settings = PATIENT | {"min.insync.racks": 2}
-            spec = self.spec("a:2,b:1", settings=settings, broker=_broker_settings(store))
+            spec = self.spec("a:2,b:1", settings=_settings(store))
             with self.racks(spec, outages.ALLOWED, shared=False) as kafka:
                 for topic, scope in SCOPES.items():
                     self.topics(kafka).create(topic, ASSIGNMENT, **TIERED, **TWO_RACKS, **scope)
@@ -65,9 +64,11 @@ class TieredStorage(RackTest):
             kafka.wait_in_sync("all", {3})
 
 
-def _broker_settings(store: str) -> dict[str, object]:
+def _settings(store: str) -> dict[str, object]:
     (plugin,) = (artifact.file for artifact in artifacts("test") if artifact.name == "kafka-storage")
     return {
+        **PATIENT,
+        "min.insync.racks": 2,
         "remote.log.storage.system.enable": "true",
         "remote.log.storage.manager.class.name": "org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
         "remote.log.storage.manager.class.path": str(plugin),
