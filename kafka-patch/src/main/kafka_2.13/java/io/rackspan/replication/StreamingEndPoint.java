@@ -52,6 +52,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
     private final Function0<MetadataVersion> metadataVersion;
     private final Function0<Object> brokerEpoch;
     private final boolean hasConfiguredBuffer;
+    private final LeaderDistance distance = new LeaderDistance();
 
     private long minRoundTripNanos;
     private boolean wanted;
@@ -86,6 +87,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
             if (!wanted || stream.positions().isEmpty()) {
                 end("no partition needs it, or streams are turned off", 0);
             } else if (window.roundTripNanos() < minRoundTripNanos / 2) {
+                distance.foundNear();
                 end("the leader is near", RETRY_NANOS);
             } else {
                 short version = metadataVersion.apply().fetchRequestVersion();
@@ -157,10 +159,14 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
             log.debug("Could not measure the round trip to the leader", e);
             return;
         }
-        if (roundTrip >= minRoundTripNanos) {
+        if (roundTrip < minRoundTripNanos) {
+            distance.foundNear();
+            return;
+        }
+        nextAttemptNanos = System.nanoTime() + REVIEW_NANOS;
+        if (distance.foundFar()) {
             log.info("Starting a fetch stream. The round trip to the leader is {} ms.",
                 TimeUnit.NANOSECONDS.toMillis(roundTrip));
-            nextAttemptNanos = System.nanoTime() + REVIEW_NANOS;
             stream = new FollowerStream();
             positions = new FollowerPositions(stream, replicas, quota, config.replicaFetchMaxBytes());
             long maxWaitNanos = TimeUnit.MILLISECONDS.toNanos(config.replicaFetchWaitMaxMs());
