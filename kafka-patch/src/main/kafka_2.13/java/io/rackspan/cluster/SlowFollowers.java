@@ -9,6 +9,7 @@ import io.rackspan.common.RackspanVersion;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
 
 /**
  * The followers of one partition that keep fetching but do not reach the log end, where min.insync.racks is above 1.
@@ -41,7 +42,7 @@ public final class SlowFollowers {
      * end of the previous fetch, but read-ahead can keep more than one fetch of records waiting. Other followers keep
      * Kafka's rule, because the high watermark waits for every follower that counts as caught up.
      */
-    public void fetched(Replica follower, long logEnd, long nowMs) {
+    public void fetched(Replica follower, long logEnd, long nowMs, LongConsumer markCaughtUp) {
         long end = follower.stateSnapshot().logEndOffset();
         if (end >= logEnd || racks.declaredRacks() <= 1 || !RackspanVersion.hasPipelining(racks.rules().level())
                 || !racks.partition().state().maximalIsr().contains(follower.brokerId())) {
@@ -52,7 +53,7 @@ public final class SlowFollowers {
             if (end < target.offset) {
                 return;
             }
-            follower.markCaughtUp(target.atMs);
+            markCaughtUp.accept(target.atMs);
         }
         targets.put(follower.brokerId(), new LogEnd(logEnd, nowMs));
     }
