@@ -76,7 +76,7 @@ def _settings(store: str) -> dict[str, object]:
         "remote.log.manager.task.interval.ms": 1000,
         "rsm.config.dir": store,
         "rlmm.config.remote.log.metadata.topic.num.partitions": 3,
-        "log.initial.task.delay.ms": 0,
+        "log.initial.task.delay.ms": 5000,  # Kafka's first retention check must not overtake its cleaner's start
         "log.retention.check.interval.ms": 1000,
         "replica.fetch.stream.min.rtt.ms": 0,
     }

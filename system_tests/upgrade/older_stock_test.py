@@ -37,7 +37,6 @@ class OlderStockUpgrade(RackTest):
                 too_early = kafka.try_tool(FEATURES, *RAISE)
                 assert too_early.code == 1 and "eligible.leader" in too_early.out + too_early.err, too_early
                 kafka.tool(FEATURES, "upgrade", "--release-version", "4.3")
-                self.logger.info(kafka.tool(FEATURES, "describe"))
                 kafka.tool(FEATURES, *RAISE)
                 for topic in TOPICS:
                     topics.set(topic, MIN_RACKS, 3)
