@@ -30,6 +30,10 @@ def container(tmp_path: Path) -> Container:
     return Container(tmp_path)
 
 
+def test_the_default_settings_use_the_data_folder(container: Container) -> None:
+    assert container.settings()["log.dirs"] == str(container["DATA"])
+
+
 def test_variables_become_settings_as_in_the_official_image(container: Container) -> None:
     variables = {
         **SEVERAL,

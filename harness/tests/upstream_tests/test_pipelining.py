@@ -25,6 +25,7 @@ def test_a_run_that_used_neither_fails(home: Path, tmp_path: Path) -> None:
     assert ran.returncode == Exit.FAILED and "no effect" in ran.stderr, ran.stderr
 
 
+@pytest.mark.variant
 def test_a_level_without_them_is_refused(home: Path, tmp_path: Path) -> None:
     ran = rackspan("verify-stock", "--store", str(tmp_path), "--pipelining", "--level", "2", home=home)
     assert ran.returncode == Exit.USAGE and "level 3" in ran.stderr, ran.stderr

@@ -132,7 +132,7 @@ rm -rf "$settings/base"
     if [ -f "$mounted/$file" ]; then cat "$mounted/$file" > "$settings/base/$file"; fi
   done
   if [ ! -f "$settings/base/server.properties" ] && [ -z "${KAFKA_PROCESS_ROLES:-}" ]; then
-    cat "$here/server.properties" > "$settings/base/server.properties"
+    { cat "$here/server.properties"; echo "log.dirs=$data"; } > "$settings/base/server.properties"
   fi
 )
 roles=$(value process.roles | tr -d ' ')
