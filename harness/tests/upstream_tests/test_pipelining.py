@@ -13,7 +13,7 @@ from harness.tests.support.commands import rackspan
 @pytest.mark.variant
 def test_a_replicated_write_uses_both_features(home: Path, tmp_path: Path) -> None:
     verify = ("verify-stock", "--store", str(tmp_path), "--pipelining", "-o", "json")
-    ran = rackspan(*verify, "ReplicaFetchTest", home=home, seconds=800)
+    ran = rackspan(*verify, "LogAppendTimeTest", home=home, seconds=800)
     assert ran.returncode == 0, ran.stderr
     assert json.loads(ran.stdout)["classes"][0]["used"] == ["read-ahead", "streams"]
 
