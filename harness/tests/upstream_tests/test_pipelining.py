@@ -11,11 +11,12 @@ from harness.tests.support.commands import rackspan
 
 @pytest.mark.timeout(900)
 @pytest.mark.variant
-def test_a_replicated_write_uses_both_features(home: Path, tmp_path: Path) -> None:
+def test_each_class_reports_what_it_used(home: Path, tmp_path: Path) -> None:
+    """The producer of the first class is not idempotent, and the topic of the second has one replica."""
     verify = ("verify-stock", "--store", str(tmp_path), "--pipelining", "-o", "json")
-    ran = rackspan(*verify, "LogAppendTimeTest", home=home, seconds=800)
+    ran = rackspan(*verify, "ReplicaFetchTest", "LogAppendTimeTest", home=home, seconds=800)
     assert ran.returncode == 0, ran.stderr
-    assert json.loads(ran.stdout)["classes"][0]["used"] == ["read-ahead", "streams"]
+    assert [row["used"] for row in json.loads(ran.stdout)["classes"]] == [["streams"], ["read-ahead"]]
 
 
 @pytest.mark.timeout(900)
