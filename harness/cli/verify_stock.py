@@ -101,6 +101,14 @@ def verify_stock(
         bool,
         typer.Option("--pipelining", help="Use read-ahead and fetch streams for all topics of the test clusters."),
     ] = False,
+    stock_on_failure: Annotated[
+        bool,
+        typer.Option(
+            "--stock-on-failure",
+            help="Run a class on stock only if it fails on the patched jars. This saves nearly half of the work, "
+            "but misses tests that only the patched jars skip.",
+        ),
+    ] = False,
 ) -> None:
     """Run Kafka's own tests on stock and patched jars. Fails if a test passes only on stock."""
     store = (store or project_root() / "build" / "upstream").absolute()
@@ -111,18 +119,7 @@ def verify_stock(
     ours = find(patched)
     usual = formatted_level({}, ours.patches)
     level = usual if level is None else level
-    if level > usual or (level < usual and patched != "rackspan"):
-        raise usage_error(
-            f"invalid level {level} of rackspan.version",
-            observed=f"{patched} has levels 0 to {usual}",
-            do="choose one of them, with --patched rackspan",
-        )
-    if pipelining and (level < PIPELINING_LEVEL or patched != "rackspan"):
-        raise usage_error(
-            f"--pipelining needs Rackspan at level {PIPELINING_LEVEL}",
-            observed=f"{patched} at level {level}",
-            do="leave out --level and --patched",
-        )
+    _check_level(level, usual, patched, pipelining)
     chosen = selection(level)
     tests = artifacts(*_ROLES)
     jars = JarClasses(a.file for a in tests if a.name.startswith("kafka"))
@@ -147,7 +144,8 @@ def verify_stock(
     absent = {} if classes or tier is Tier.QUICK else skipped
     result = Table(jars={"stock": left.digest, "patched": right.digest}, classes=[], skipped=absent)
     if carry is not None:
-        result.classes = Table.read(carry).carried(result.jars, names)
+        carried = Table.read(carry).carried(result.jars, names)
+        result.classes = [row for row in carried if stock_on_failure or not row.patched_only]
         progress.note(f"{len(result.classes)} of {len(names)} class results reused from {carry}")
     known = {row.name for row in result.classes}
     with locked(store / "lock", busy="Kafka's tests are already running"):
@@ -155,7 +153,7 @@ def verify_stock(
             for variant in (left, right):
                 variant.forget(names)
         wanted = batches([n for n in names if n not in known], jars, chosen)
-        for comparisons in verify(left, right, wanted, chosen, progress, jobs):
+        for comparisons in verify(left, right, wanted, chosen, progress, jobs, stock_on_failure=stock_on_failure):
             # Without any test it is a base of other classes.
             found = [Row.of(c) for c in comparisons if c.stock.tests or c.patched.tests or c.failure]
             result.classes = sorted([*result.classes, *found], key=lambda r: r.name)
@@ -167,6 +165,26 @@ def verify_stock(
             "no tests found", observed=f"no tests in {', '.join(names[:5])}", do="pass classes that contain tests"
         )
     result.write(to or store)
+    _report(result, form, pipelining)
+
+
+def _check_level(level: int, usual: int, patched: str, pipelining: bool) -> None:
+    if level > usual or (level < usual and patched != "rackspan"):
+        raise usage_error(
+            f"invalid level {level} of rackspan.version",
+            observed=f"{patched} has levels 0 to {usual}",
+            do="choose one of them, with --patched rackspan",
+        )
+    if pipelining and (level < PIPELINING_LEVEL or patched != "rackspan"):
+        raise usage_error(
+            f"--pipelining needs Rackspan at level {PIPELINING_LEVEL}",
+            observed=f"{patched} at level {level}",
+            do="leave out --level and --patched",
+        )
+
+
+def _report(result: Table, form: Format, pipelining: bool) -> None:
+    """Prints the table, and raises if the verification failed."""
     if form is Format.TABLE:
         out.print(table(COLUMNS, [row.cells() for row in result.classes]))
         out.print(result.summary(), markup=False)

@@ -49,6 +49,11 @@ class ClassResult:
     messages: dict[str, str] = field(default_factory=dict)
     used: list[str] = field(default_factory=list)  # features that its JVM has recorded
 
+    @property
+    def failed(self) -> bool:
+        """True if a test failed or the JVM did not end well."""
+        return bool(self.failure or self.count(FAILED))
+
     def count(self, what: str) -> int:
         """Number of tests with that outcome."""
         return sum(state == what for state in self.tests.values())

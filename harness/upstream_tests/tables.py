@@ -78,10 +78,16 @@ class Row(BaseModel):
         """True if nothing is wrong and nothing is open."""
         return not self.errors and not self.failure
 
+    @property
+    def patched_only(self) -> bool:
+        """True if the class did not run on stock."""
+        return not self.stock.tests and not self.stock.failure
+
     def cells(self) -> list[str]:
         """The row under COLUMNS."""
         seconds = f"{self.stock.seconds:.1f} / {self.patched.seconds:.1f}"
-        return [self.name, str(self.stock.tests), str(self.stock), str(self.patched), seconds, self.note]
+        tests, stock = (self.patched.tests, "not run") if self.patched_only else (self.stock.tests, str(self.stock))
+        return [self.name, str(tests), stock, str(self.patched), seconds, self.note]
 
 
 class Table(BaseModel):
@@ -116,6 +122,8 @@ class Table(BaseModel):
         said = f"{len(self.classes)} classes: {stock} tests pass on stock, {patched} on patched, "
         said += f"{sum(len(r.both) for r in self.classes)} fail on both, "
         said += f"{known} known difference(s), {wrong} unexplained"
+        if patched_only := sum(row.patched_only for row in self.classes):
+            said += f", {patched_only} class(es) not run on stock"
         uses = Counter(feature for row in self.classes for feature in row.used)
         said += "".join(f", {classes} class(es) used {feature}" for feature, classes in sorted(uses.items()))
         return said + (f", {open_} not compared" if open_ else "")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Generator, Iterator, Mapping, Sequence
 from concurrent.futures import as_completed
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import count
 
 from harness.common.progress import Progress
@@ -41,17 +41,21 @@ def verify(
     selection: Selection,
     progress: Progress,
     jobs: int = 1,
+    *,
+    stock_on_failure: bool = False,
 ) -> Generator[list[ClassComparison]]:
     """Runs what is not known yet, `jobs` batches at a time, and yields each batch's comparisons as it is done; last
     those of classes that did not go well and had a second attempt, with nothing beside it.
 
+    With `stock_on_failure`, a class without a failure on the patched jars gets an empty result for stock.
     However it ends, no JVM stays.
     """
     work = _Work(stock, patched, selection, progress)
     with work.running.threads(jobs) as pool:
         reported = (f"{number} of {len(wanted)}" for number in count(1))
         doubtful = []
-        for done in as_completed([pool.submit(work.evaluate, batch, next(reported)) for batch in wanted]):
+        compare = work.evaluate_failures if stock_on_failure else work.evaluate
+        for done in as_completed([pool.submit(compare, batch, next(reported)) for batch in wanted]):
             comparisons = done.result()
             doubtful += [c for c in comparisons if c.doubtful]
             yield [c for c in comparisons if not c.doubtful]
@@ -70,15 +74,29 @@ class _Work:
 
     def evaluate(self, batch: ClassBatch, number: str) -> list[ClassComparison]:
         """Comparisons of the batch's classes."""
+        found = self._results((self._stock, self._patched), batch, number)
+        return [self._evaluated(n, found[n], self._patched.known(n, again=True)) for n in batch.classes]
+
+    def evaluate_failures(self, batch: ClassBatch, number: str) -> list[ClassComparison]:
+        """Like `evaluate`, but stock runs only the classes that had a failure on the patched jars."""
+        found = self._results([self._patched], batch, number)
+        failed = tuple(name for name in batch.classes if found[name][self._patched].failed)
+        on_stock = self._results([self._stock], replace(batch, classes=failed), f"{number}, on stock")
+        for name in batch.classes:
+            found[name] |= on_stock.get(name, {self._stock: ClassResult()})
+        return [self._evaluated(n, found[n], self._patched.known(n, again=True)) for n in batch.classes]
+
+    def _results(
+        self, variants: Sequence[Variant], batch: ClassBatch, number: str
+    ) -> dict[str, dict[Variant, ClassResult]]:
+        """Results by class and variant. Only classes without a stored result run."""
         what = batch.classes[0] if len(batch.classes) == 1 else f"{len(batch.classes)} classes"
-        variants = (self._stock, self._patched)
         missing = {s: [n for n in batch.classes if s.known(n) is None] for s in variants}
         fresh: dict[tuple[str, str], ClassResult] = {}
         if any(missing.values()):
             with self._progress.step(f"{number}: {what}"):
                 fresh = self._run(missing, batch.seconds)
-        found = {n: {s: s.known(n) or fresh[s.name, n] for s in variants} for n in batch.classes}
-        return [self._evaluated(n, found[n], self._patched.known(n, again=True)) for n in batch.classes]
+        return {n: {s: s.known(n) or fresh[s.name, n] for s in variants} for n in batch.classes}
 
     def again(self, first: ClassComparison) -> ClassComparison:
         """The comparison after a second attempt: of a variant that did not end well, else of the patched one."""

@@ -1,0 +1,31 @@
+"""`verify-stock --stock-on-failure` runs stock only for the classes that fail on the patched jars."""
+
+import pytest
+
+from harness.common.errors import Exit
+from harness.tests.support.commands import rackspan
+from harness.tests.upstream_tests.test_upstream_tests import KERBEROS, KERBEROS_RULE, broken_copy
+from harness.upstream_tests.tables import Table
+
+pytestmark = pytest.mark.usefixtures("brief_jvms")
+
+
+@pytest.mark.variant
+@pytest.mark.timeout(1800)
+def test_only_the_broken_class_runs_on_stock(home, tmp_path):
+    entry = "org/apache/kafka/common/security/kerberos/KerberosName.class"
+    patched = broken_copy(tmp_path / "broken", entry, b"([^/@]*)(/", b"([^/@]*)(:")
+    verify = ("verify-stock", KERBEROS, KERBEROS_RULE, "--store", str(tmp_path), "--patched", str(patched))
+    table = tmp_path / "upstream.json"
+
+    ran = rackspan(*verify, "--stock-on-failure", home=home, seconds=900)
+
+    assert ran.returncode == Exit.FAILED, ran.stderr
+    broken, intact = Table.read(table).classes
+    assert "passes on stock, fails on patched" in broken.errors[0]
+    assert intact.good and intact.patched.passed > 0 and "not run" in intact.cells()
+    assert "1 class(es) not run on stock" in Table.read(table).summary()
+
+    rackspan(*verify, "--carry", str(table), home=home, seconds=900)
+
+    assert Table.read(table).classes[1].stock.passed == intact.patched.passed
