@@ -77,9 +77,11 @@ class DarkRack(RackTest):
                 wait_for("two transactions to commit", lambda: commits_since(transactional, dark_ns) >= 2, 120)
                 assert not waiting_writer.records().due(dark_ns).ok, "the producer without the check continued"
                 assert waiting_reader.last["consumed"] < sum(ends), "the consumer without the check continued"
-                sent, in_transactions = idempotent.end(), transactional.end()
+                sent = idempotent.end()
                 for client in (plain, waiting_writer, waiting_reader, *readers):
                     client.stop()
+            # Ending starts a new producer, which would wait for a dark bootstrap server until its connection timeout.
+            in_transactions = transactional.end()
             kafka.wait_in_sync(TOPIC, seconds=120)
 
             read = [r for r in self.read(kafka, TOPIC) if r["producer"] == "idempotent"]
