@@ -1,7 +1,7 @@
 """Read-ahead and fetch streams in Kafka's own tests.
 
-Both need a topic that requires two racks, and streams also need a distant leader. The clusters of those tests have
-neither, so a jar in front of the distribution's drops these conditions and records what a test has used.
+Both need a topic that requires two racks. Streams also need a distant leader, and read-ahead an idempotent producer.
+A jar in front of the distribution's drops these conditions and records what a test has used.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ def pipelining_jar(libs: Path, jar: Path) -> Path:
         sources / "network/ProduceReadAhead.java": {
             **_ANY_TOPIC,
             "rules.minRacks(topic) > 1": "true",
+            "isEnabled.test(PipeliningConfigs.READ_AHEAD_NON_IDEMPOTENT_ENABLE)": "true",
             "rate.mark();": f"rate.mark(); {_record_use(READ_AHEAD)}",
         },
         sources / "replication/StreamingEndPoint.java": {

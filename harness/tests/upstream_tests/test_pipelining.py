@@ -16,7 +16,7 @@ def test_each_class_reports_what_it_used(home: Path, tmp_path: Path) -> None:
     verify = ("verify-stock", "--store", str(tmp_path), "--pipelining", "-o", "json")
     ran = rackspan(*verify, "ReplicaFetchTest", "LogAppendTimeTest", home=home, seconds=800)
     assert ran.returncode == 0, ran.stderr
-    assert [row["used"] for row in json.loads(ran.stdout)["classes"]] == [["streams"], ["read-ahead"]]
+    assert [row["used"] for row in json.loads(ran.stdout)["classes"]] == [["read-ahead", "streams"], ["read-ahead"]]
 
 
 @pytest.mark.timeout(900)
