@@ -14,7 +14,7 @@ from harness.tests.support.commands import rackspan
 def test_each_class_reports_what_it_used(home: Path, tmp_path: Path) -> None:
     """The producer of the first class is not idempotent, and the topic of the second has one replica."""
     verify = ("verify-stock", "--store", str(tmp_path), "--pipelining", "-o", "json")
-    ran = rackspan(*verify, "ReplicaFetchTest", "LogAppendTimeTest", home=home, seconds=800)
+    ran = rackspan(*verify, "LeaderEpochIntegrationTest", "LogAppendTimeTest", home=home, seconds=800)
     assert ran.returncode == 0, ran.stderr
     assert [row["used"] for row in json.loads(ran.stdout)["classes"]] == [["read-ahead", "streams"], ["read-ahead"]]
 
