@@ -1,5 +1,7 @@
 """`verify-stock --stock-on-failure` runs stock only for the classes that fail on the patched jars."""
 
+from pathlib import Path
+
 import pytest
 
 from harness.common.errors import Exit
@@ -12,7 +14,7 @@ pytestmark = pytest.mark.usefixtures("brief_jvms")
 
 @pytest.mark.variant
 @pytest.mark.timeout(1800)
-def test_only_the_broken_class_runs_on_stock(home, tmp_path):
+def test_only_the_broken_class_runs_on_stock(home: Path, tmp_path: Path) -> None:
     entry = "org/apache/kafka/common/security/kerberos/KerberosName.class"
     patched = broken_copy(tmp_path / "broken", entry, b"([^/@]*)(/", b"([^/@]*)(:")
     verify = ("verify-stock", KERBEROS, KERBEROS_RULE, "--store", str(tmp_path), "--patched", str(patched))
