@@ -32,7 +32,7 @@ HEALTH = f"--interval=5s --timeout=5s --start-period=60s --retries=3 CMD {KAFKA}
 PROGRAMS = (
     "bash sh env echo pwd cat ls cp mv rm mkdir rmdir chmod chown touch ln stat tail head cut tr sort uniq wc tee "
     "date df grep sed awk find xargs dirname basename readlink realpath uname hostname id expr printf test true "
-    "false sleep timeout nohup setsid prlimit tar gzip ps kill truncate seq od dd ip perl"
+    "false sleep timeout nohup setsid prlimit tar gzip ps kill truncate seq od dd ip perl sync"
 )
 MODULES = (
     "java.base java.logging java.management java.naming java.security.jgss java.security.sasl java.sql java.xml "
