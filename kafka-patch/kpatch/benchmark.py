@@ -99,10 +99,11 @@ def groups(listing: str, chosen: Mapping[str, Sequence[str]]) -> list[Group]:
 def _compiled(classes: Path, jars: Sequence[Path]) -> Path:
     own_files.remove_classes(classes)
     classes.mkdir(parents=True)
-    sources = [*sorted(SOURCES.rglob("*.java")), junit.TESTS / "java/io/rackspan/cluster/LeaderFixture.java"]
+    sources = sorted(SOURCES.rglob("*.java"))
+    fixtures = ["-sourcepath", str(junit.TESTS / "java"), "-implicit:class"]
     # Newer compilers run annotation processors only with an option.
     processors = ["-proc:full"] if toolchain.javac_major() >= 21 else []
-    command = [compiler.tools().javac, *processors, "--release", "17", "-nowarn"]
+    command = [compiler.tools().javac, *processors, *fixtures, "--release", "17", "-nowarn"]
     command += ["-d", str(classes), "-cp", _join(jars), *map(str, sources)]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     if done.returncode:

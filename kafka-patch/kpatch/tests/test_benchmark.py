@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from kpatch import benchmark, paths
+from kpatch import benchmark, dist, paths, upstream
 from kpatch.benchmark import Group
 from kpatch.benchmark_table import Cell, Round, interval, parse, read_rounds, table, verdict
 from kpatch.errors import KpatchError
@@ -129,3 +129,12 @@ def test_no_round_is_refused(tmp_path: Path) -> None:
     with pytest.raises(KpatchError, match="nothing to measure") as e:
         benchmark.run(tmp_path, tmp_path, tmp_path, [], 0)
     assert "0 rounds were requested" in str(e.value)
+
+
+@pytest.mark.skipif(not paths.ARTIFACTS.is_file(), reason="artifacts are not resolved: gradle verifyArtifacts")
+@pytest.mark.variant
+def test_the_benchmarks_compile_with_the_fixtures_that_they_use(tmp_path: Path) -> None:
+    """An unknown value is found only after JMH has listed the compiled benchmarks, so nothing is measured."""
+    libs = paths.BUILD / "dist" / dist.name(upstream.load(), "rackspan") / "libs"
+    with pytest.raises(KpatchError, match="no selected benchmark has replicas=99"):
+        benchmark.run(libs, libs, tmp_path, ["-p", "replicas=3,99"], 1)
