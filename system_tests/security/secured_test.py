@@ -32,6 +32,10 @@ DENIED = Allowed(
     r"Unexpected error handling request Forwarded request: .*RequestHeader\(apiKey=LIST_PARTITION_REASSIGNMENTS,",
     "Kafka's controller logs a user's refused listing of moves as an error; kafka-topics.sh requires it",
 )
+_DENIED_CHANGE = Allowed(
+    r"Error preprocessing incrementalAlterConfigs request on .*type=BROKER,.*ClusterAuthorizationException",
+    "the broker itself authorizes a change of broker settings, and Kafka logs each one that it rejects as an error",
+)
 
 
 class Secured(RackTest):
@@ -39,7 +43,7 @@ class Secured(RackTest):
 
     def test_an_outage_with_access_control(self) -> None:
         """Refusals, -2 and the settings work as without it, and nobody changes or learns what he may not."""
-        with self.racks(self.spec("a:1,b:1,c:1", users=USERS), [DENIED], shared=False) as kafka:
+        with self.racks(self.spec("a:1,b:1,c:1", users=USERS), [DENIED, _DENIED_CHANGE], shared=False) as kafka:
             topics = self.topics(kafka)
             topics.create("orders", [[1, 2, 3]], min_insync_replicas=1, min_insync_racks=2)
             allow(kafka)
