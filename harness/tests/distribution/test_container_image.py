@@ -72,7 +72,7 @@ def wait_healthy(container: Any) -> None:
         assert state["Running"], container.logs()[-3000:]
         return state["Health"]["Status"] == "healthy" or Pending(str(state["Health"])[-400:])
 
-    wait_for("a healthy container", health, STUCK)
+    wait_for("a healthy container", health, STUCK, at_once=AssertionError)
 
 
 def run(container: Any, script: str, code: int = 0) -> str:
