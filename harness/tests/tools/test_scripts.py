@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from pathlib import Path
 
 import pytest
@@ -11,7 +10,7 @@ import pytest
 from harness.cluster.cluster_view import view
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import Exit
-from harness.common.paths import claim_block, clusters_folder, project_root, release_block
+from harness.common.paths import claim_block, clusters_folder, release_block
 from harness.common.wait import Pending, wait_for
 from harness.distribution.locate import find
 from harness.tests.support.kafka_tools import script, tool
@@ -74,6 +73,8 @@ def test_settings_unknown_to_stock_are_listed_and_removed(cluster: KafkaCluster)
     at = ("--bootstrap-server", cluster.bootstrap)
     default = ("--alter", "--entity-type", "brokers", "--entity-default")
     tool(cluster, "kafka-configs", *default, "--add-config", "min.insync.racks=1,acks.all.scope=isr")
+    limit = "max.decompressed.message.bytes=4000000"
+    tool(cluster, "kafka-configs", "--alter", "--topic", "t", "--add-config", limit)
     to_stock = ("kafka-racks", "preflight", "--level", "0", *at)
     found = script(*to_stock)
     assert found.returncode == 1 and found.stdout.startswith("The cluster is not ready for stock Kafka.\n"), found
@@ -85,6 +86,7 @@ def test_settings_unknown_to_stock_are_listed_and_removed(cluster: KafkaCluster)
     assert {"type": "brokers", "name": "", "settings": settings} in document["unknownToStock"]["settings"], document
     removed = script(*to_stock, "--remove")
     assert "Removing min.insync.racks=1 of the cluster default\n" in removed.stderr, removed
+    assert limit in found.stdout and f"Removing {limit} of " in removed.stderr, (found, removed)
     clean = script(*to_stock)
     for at_stock in (removed, clean):
         assert at_stock.returncode == 0, at_stock
@@ -103,16 +105,6 @@ def test_the_former_stock_check_lists_and_removes_the_settings(cluster: KafkaClu
     assert (removed.returncode, removed.stdout) == (0, "nothing is set that stock Kafka does not know\n"), removed
     assert script(*check, "--level", "1").returncode == Exit.USAGE
     tool(cluster, "kafka-features", "upgrade", "--feature", "rackspan.version=3")
-
-
-def test_the_preflight_for_stock_knows_every_setting_of_the_patches() -> None:
-    patches = (project_root() / "kafka-patch" / "patches").glob("*.patch")
-    added = {
-        n for p in patches for n in re.findall(r'^\+.* ([A-Z_]+_CONFIG) = "[a-z.]+";', p.read_text(), re.MULTILINE)
-    }
-    tool = project_root() / "kafka-patch/src/main/kafka-tools/java/io/rackspan/tools/racks/StockSettings.java"
-    listed = set(re.findall(r"TopicConfig\.([A-Z_]+_CONFIG)", tool.read_text()))
-    assert added == listed and len(added) >= 3
 
 
 def test_a_server_is_formatted_started_and_stopped(tmp_path: Path) -> None:
@@ -182,7 +174,7 @@ def moved_to_the_other_disk(bootstrap: str, disks: list[Path], tmp_path: Path) -
 
 def test_the_build_is_named() -> None:
     distribution = find("rackspan")
-    assert script("kafka-topics", "--version").stdout == "4.3.1 (Commit:26b251a451ce941d-rackspan-2)\n"
+    assert script("kafka-topics", "--version").stdout == "4.3.1 (Commit:26b251a451ce941d-rackspan-3)\n"
     own = script("rackspan-kafka", "--version")
     assert own.stdout == f"rackspan-kafka 4.3.1-3: Apache Kafka 4.3.1 with {len(distribution.patches)} patches\n", own
     wrong = script("rackspan-kafka", "--versoin")

@@ -41,7 +41,7 @@ record StockSettings(List<Own> set, short level, List<String> electable) {
     static final Set<String> UNKNOWN = Set.of(TopicConfig.MIN_IN_SYNC_RACKS_CONFIG,
         TopicConfig.MIN_IN_SYNC_RACKS_DEGRADE_CONFIG, TopicConfig.MIN_IN_SYNC_RACKS_STRICT_PLACEMENT_CONFIG,
         TopicConfig.MIN_IN_SYNC_RACKS_SHADOW_CONFIG, TopicConfig.MIN_IN_SYNC_REPLICAS_INCONSISTENT_ACTION_CONFIG,
-        TopicConfig.ACKS_ALL_SCOPE_CONFIG);
+        TopicConfig.ACKS_ALL_SCOPE_CONFIG, TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG);
 
     /** The values that a topic, a broker or the cluster default has of its own. */
     record Own(ConfigResource resource, Map<String, String> values) {
