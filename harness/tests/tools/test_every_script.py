@@ -223,18 +223,10 @@ def test_replicas_are_compared(cluster: KafkaCluster) -> None:
 
 def test_the_metadata_of_a_controller_is_read_in_the_shell(cluster: KafkaCluster, tmp_path: Path) -> None:
     topic(cluster, "noted")
-    copies = iter(range(STUCK))
-
-    def listed() -> bool | Pending:
-        copy = tmp_path / f"{next(copies)}" / "__cluster_metadata-0"  # the shell locks the folder of a log
-        shutil.copytree(cluster.folder / "ctrl-1" / "data" / copy.name, copy)
-        log = sorted(copy.glob("*.log"))[0]
-        done = script("kafka-metadata-shell", "--snapshot", str(log), "ls", "/image/topics/byName")
-        assert done.returncode == 0, done
-        return "noted" in done.stdout.split() or Pending(f"{done.stdout}{done.stderr}")
-
-    # The shell answers once it has applied any record, as upstream has it (MetadataShell.waitUntilCaughtUp).
-    wait_for("the topic in the shell", listed, STUCK)
+    copy = tmp_path / "__cluster_metadata-0"  # the shell locks the folder of a log
+    shutil.copytree(cluster.folder / "ctrl-1" / "data" / copy.name, copy)
+    done = script("kafka-metadata-shell", "--snapshot", str(min(copy.glob("*.log"))), "ls", "/image/topics/byName")
+    assert done.returncode == 0 and "noted" in done.stdout.split(), done
 
 
 @pytest.mark.variant

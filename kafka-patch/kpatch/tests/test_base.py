@@ -33,13 +33,14 @@ def test_a_base_changes_versions_and_places_only(base: Path) -> None:
     assert reported.stdout.splitlines() == [str(p) for p in expected], reported.stderr
     product, other = upstream.load(), upstream.load(base=base / "upstream.toml")
     assert other.version == base.name != product.version
-    assert other.modules == tuple(m for m in product.modules if m.artifact != "connect-mirror")
+    assert other.modules == tuple(m for m in product.modules if m.artifact not in ("connect-mirror", "kafka-shell"))
 
 
 @pytest.mark.parametrize("base", BASES, ids=lambda p: p.name)
 def test_a_base_has_the_proposals_of_the_product(base: Path) -> None:
     names = series.read_series(base / "patches")
-    assert names == [name for name in series.read_series(paths.PATCHES) if name != "mirror-excludes.patch"]
+    main_only = ("mirror-excludes.patch", "shell-image.patch")
+    assert names == [name for name in series.read_series(paths.PATCHES) if name not in main_only]
     for name in names:
         ours = series.parse(name, (paths.PATCHES / name).read_text())
         other = series.parse(name, (base / "patches" / name).read_text())
