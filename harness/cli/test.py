@@ -22,6 +22,7 @@ from harness.cli.system_packages import (
     DEBIAN_CHECKS,
     DEBIAN_TESTS,
     GIT,
+    FILE_SYSTEMS,
     NETWORKS,
     PROMETHEUS,
     SHELLCHECK,
@@ -200,8 +201,10 @@ def _prepare(stages: list[str], tests: list[Path], *, full: bool, checks: bool, 
     """Installs and brings up to date what the tests run on; with `checks` also looks at patches and jars."""
     clients = {ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, *CLIENT_TESTS)
     needs = [*BUILD, NETWORKS, *(CLIENTS if clients else ()), *((SHELLCHECK,) if "shellcheck" in stages else ())]
-    needs += [*(BACKENDS if "harness" in stages else ()), *((BROWSER,) if "analysis" in stages else ())]
-    watched = {"harness", "harness clusters", ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, "monitoring")
+    of_harness = {"harness", "harness clusters"} & set(stages)
+    needs += [*(BACKENDS if of_harness else ()), *((BROWSER,) if "analysis" in stages else ())]
+    needs += [FILE_SYSTEMS] if full else []
+    watched = of_harness or {ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, "monitoring")
     packaged = {"patch tool", COMPILED, CLEAN_ROOT} & set(stages)
     needs += [*((DEBIAN_TESTS,) if packaged else ()), *(DEBIAN_CHECKS if packaged - {"patch tool"} else ())]
     install([*needs, *((PROMETHEUS,) if watched else ())], progress)
