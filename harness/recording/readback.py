@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import sys
 import time
 from typing import Any
 
@@ -49,7 +50,7 @@ def readable(
         rows: list[Row] = []
 
         def probe() -> bool | Pending:
-            for messages in consumer.poll(timeout_ms=200).values():
+            for messages in _poll_all(consumer).values():
                 rows.extend(_row(m) for m in messages if m.offset < ends[TopicPartition(topic, m.partition)])
             late = [p.partition for p in partitions if consumer.position(p) < ends[p]]
             return Pending(f"{len(rows)} records, partitions {late} not done") if late else True
@@ -74,7 +75,7 @@ def visible(bootstrap: str, topic: str, partition: int = 0, seconds: float = 60.
         rows: list[Row] = []
 
         def caught_up() -> bool | Pending:
-            rows.extend(_row(message) for message in consumer.poll(timeout_ms=200).get(source, []))
+            rows.extend(_row(message) for message in _poll_all(consumer).get(source, []))
             high_watermark = consumer.highwater(source)
             if high_watermark is not None and consumer.position(source) >= high_watermark:
                 return True
@@ -84,6 +85,11 @@ def visible(bootstrap: str, topic: str, partition: int = 0, seconds: float = 60.
     finally:
         consumer.close(autocommit=False)
     return rows
+
+
+def _poll_all(consumer: KafkaConsumer) -> dict[TopicPartition, list[Any]]:
+    """All fetched records. A wait pauses ever longer between probes, so 500 at a time times out on large topics."""
+    return dict(consumer.poll(timeout_ms=200, max_records=sys.maxsize))
 
 
 def _prefer_bootstrap_servers(consumer: KafkaConsumer, servers: list[str]) -> None:
