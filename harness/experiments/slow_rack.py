@@ -186,8 +186,8 @@ def with_sets(cluster: KafkaCluster) -> int:
     return sum(1 for members in last.values() if members)
 
 
-def measure(partitions: int, seconds: float) -> list[Load]:
-    """The load before, while and after rack c is far. Raises RackspanError."""
+def measure(partitions: int, seconds: float, rack: str = SLOW_RACK, partition_rate: float = A_SECOND) -> list[Load]:
+    """The load before, while and after a rack is far. Raises RackspanError."""
     with tempfile.TemporaryDirectory(prefix="rackspan-slow-rack-") as name, ExitStack() as stack:
         folder = Path(name)
         cluster = stack.enter_context(KafkaCluster.running(spec()))
@@ -196,7 +196,7 @@ def measure(partitions: int, seconds: float) -> list[Load]:
         topics.create(TOPIC, [orders[n % 3] for n in range(partitions)], min_insync_replicas=2, min_insync_racks=2)
         cluster.wait_in_sync()
         out = folder / "acks.bin"
-        rate = A_SECOND * partitions
+        rate = partition_rate * partitions
         produce = Produce(TOPIC, cluster.bootstrap, TOPIC, out, rate=rate, acks="min.insync.replicas", linger_ms=50)
         command = java_command(load_jar(), cluster.distribution.home / "libs", produce.args())
         client = stack.enter_context(LoadProcess(command, folder / "client.log"))
@@ -219,13 +219,14 @@ def measure(partitions: int, seconds: float) -> list[Load]:
             times.append(time.time_ns())
             pause(QUIET_S)
             times.append(time.time_ns())
-            with delay(cluster, "a", SLOW_RACK, FAR), delay(cluster, "b", SLOW_RACK, FAR):
+            first, second = sorted({"a", "b", "c"} - {rack})
+            with delay(cluster, first, rack, FAR), delay(cluster, second, rack, FAR):
                 pause(seconds)
                 times.append(time.time_ns())
             pause(AFTER_S)
             times.append(time.time_ns())
         client.stop(60)
-        names = ("before", f"rack {SLOW_RACK} {FAR} away", "after")
+        names = ("before", f"rack {rack} {FAR} away", "after")
         windows = [Window(*of) for of in zip(names, times, times[1:], strict=False)]
         log, acks = records(cluster), read_acks(out)
         return [load_of(window, log, probe.answers, acks, partitions) for window in windows]

@@ -52,7 +52,9 @@ def test_a_set_that_is_changed_more_often_than_it_may_be_is_reported() -> None:
 def test_sets_change_when_a_rack_slows_down_and_every_partition_is_acknowledged() -> None:
     if skip_reason := attempt().skip_reason:
         pytest.skip(f"this machine cannot have networks: {skip_reason}")
-    before, slow, after = measure(30, 8.0)
+    # Among equally fast followers a leader chooses the lowest id, so the other racks' sets may never have rack c.
+    # A follower's delay is a moving average, which needs dozens of writes to forget the slow start of the brokers.
+    before, slow, after = measure(30, 8.0, rack="a", partition_rate=3)
     assert round(slow.changes * 8) >= 5, "sets with the slow rack's broker change to the near one's"
     assert all(one.silence_s < 8.0 and one.acked > 0 for one in (before, slow, after))
     assert slow.most_of_one <= MOST_CHANGES
