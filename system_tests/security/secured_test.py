@@ -33,7 +33,7 @@ DENIED = Allowed(
     "Kafka's controller logs a user's refused listing of moves as an error; kafka-topics.sh requires it",
 )
 _DENIED_CHANGE = Allowed(
-    r"Error preprocessing incrementalAlterConfigs request on .*type=BROKER,.*ClusterAuthorizationException",
+    r"Error preprocessing incrementalAlterConfigs request on .*type=BROKER,.*\n.*ClusterAuthorizationException",
     "the broker itself authorizes a change of broker settings, and Kafka logs each one that it rejects as an error",
 )
 
