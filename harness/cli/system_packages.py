@@ -62,7 +62,7 @@ BACKENDS = (
     Need(("openssh-server", "openssh-client"), _on_path("sshd"), "tests of the ssh backend", service=True),
     Need(("docker.io", "iproute2"), _on_path("dockerd"), "tests of the docker backend", service=True),
 )
-FILE_SYSTEMS = Need(("e2fsprogs", "xfsprogs"), _on_path("mkfs.ext4", "mkfs.xfs"), "faults of real file systems")
+FILE_SYSTEMS = Need(("e2fsprogs", "xfsprogs"), _on_path("mkfs.ext4", "mkfs.xfs"), "tests on ext4 and XFS")
 PROMETHEUS = Need(("prometheus",), _on_path("prometheus", "promtool"), "tests of alert rules", service=True)
 DEBIAN_TESTS = replace(DEBIAN, without="tests of the Debian package")
 DEBIAN_CHECKS = (

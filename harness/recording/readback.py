@@ -88,7 +88,7 @@ def visible(bootstrap: str, topic: str, partition: int = 0, seconds: float = 60.
 
 
 def _poll_all(consumer: KafkaConsumer) -> dict[TopicPartition, list[Any]]:
-    """All fetched records. A wait pauses ever longer between probes, so 500 at a time times out on large topics."""
+    """Returns all fetched records. `wait_for` backs off, so the default of 500 per poll is too slow."""
     return dict(consumer.poll(timeout_ms=200, max_records=sys.maxsize))
 
 
