@@ -23,7 +23,7 @@ spec:
             - {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app.kubernetes.io/name: kafka-autopilot}}}
       containers:
         - name: autopilot
-          image: rackspan:4.3.1-3
+          image: rackspan:4.3.1-4
           args: [kafka-racks.sh, autopilot, --policy, /etc/autopilot/policy.yaml, --bootstrap-server, "kafka-brokers:9092"]
           env: [{name: LOG_DIR, value: /tmp}]
           resources: {requests: {cpu: 100m, memory: 512Mi}, limits: {memory: 512Mi}}
