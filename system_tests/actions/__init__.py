@@ -1,0 +1,1 @@
+"""Harmless events that look like the cause of an automatic action."""
