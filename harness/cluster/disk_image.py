@@ -11,7 +11,7 @@ import subprocess
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal
+from typing import BinaryIO, Literal
 
 from harness.common.errors import RackspanError, environment_error
 from harness.common.wait import WaitTimeout, wait_for
@@ -118,9 +118,7 @@ class DiskImage:
 
     def fill(self) -> None:
         """Allocates all free blocks, so that writes fail with "No space left on device" until `make_room`."""
-        if not self._device():  # It would fill a file system of the machine.
-            raise RackspanError(f"cannot fill {self.directory}", observed="it is not mounted", do="start its node")
-        with (self.directory / _BALLAST).open("ab") as ballast:
+        with self._ballast() as ballast:
             size = self.file.stat().st_size
             while size >= 1024:
                 try:
@@ -130,8 +128,19 @@ class DiskImage:
                         raise
                     size //= 2
 
+    def leave_free(self, size: int) -> None:
+        """Allocates all but that many of the bytes that a user without root may write, until `make_room`."""
+        with self._ballast() as ballast:
+            if (surplus := shutil.disk_usage(self.directory).free - size) > 0:
+                os.posix_fallocate(ballast.fileno(), os.fstat(ballast.fileno()).st_size, surplus)
+
+    def _ballast(self) -> BinaryIO:
+        if not self._device():  # It would fill a file system of the machine.
+            raise RackspanError(f"cannot fill {self.directory}", observed="it is not mounted", do="start its node")
+        return (self.directory / _BALLAST).open("ab")
+
     def make_room(self) -> None:
-        """Frees the blocks that `fill` has taken, so that a power cut does not bring them back."""
+        """Frees the blocks that were taken, so that a power cut does not bring them back."""
         if (self.directory / _BALLAST).exists():
             (self.directory / _BALLAST).unlink()
             _run("sync", self.directory)

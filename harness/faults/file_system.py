@@ -1,8 +1,11 @@
-"""Faults of real file systems: a hung disk, I/O errors and a full disk. They need root and `mount_disks`."""
+"""Faults of real file systems: hung, slow, failing and full disks. They need root and `mount_disks`."""
 
 from __future__ import annotations
 
+import shutil
+import threading
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 
@@ -15,6 +18,9 @@ from harness.common.wait import Pending, wait_for
 from harness.faults.base import Events, fault
 from harness.faults.process import heal, reported
 from harness.hosts.host import ProcessState
+
+_RESERVE_BYTES, _RESERVE_SHARE = 1024**3, 0.02  # the defaults of log.dir.reserve.bytes and log.dir.reserve.percent
+_STALL_SECONDS, _GAP_SECONDS = 1.2, 0.8
 
 
 def require_mountable(what: str, backend: str, file_system: FileSystem) -> None:
@@ -59,6 +65,42 @@ def disk_hung(
     return _held(cluster, targets, DiskImage.freeze, events, name)
 
 
+@contextmanager
+def disk_slowed(
+    cluster: KafkaCluster, targets: Targets, *, events: Events | None = None, name: str = "disk_slowed"
+) -> Iterator[list[str]]:
+    """Stalls the nodes' mounted disks again and again, each time too briefly for a hang. Healed: the stalls end."""
+    ended = threading.Event()
+
+    def stall(disk: DiskImage) -> None:
+        while not ended.wait(_GAP_SECONDS):
+            disk.freeze()
+            ended.wait(_STALL_SECONDS)
+            disk.thaw()
+
+    with _held(cluster, targets, lambda _: None, events, name) as names:
+        disks = disks_of(cluster, names)
+        with ThreadPoolExecutor(len(disks)) as pool:
+            stalling = pool.map(stall, disks)
+            try:
+                yield names
+            finally:
+                ended.set()
+            list(stalling)  # raises their errors
+
+
+def reserve_of(disk: DiskImage) -> int:
+    """Returns the bytes that a broker with default settings keeps free on this disk from level 3."""
+    return min(_RESERVE_BYTES, int(_RESERVE_SHARE * shutil.disk_usage(disk.directory).total))
+
+
+def disk_low(
+    cluster: KafkaCluster, targets: Targets, reserves: float, *, events: Events | None = None, name: str = "disk_low"
+) -> AbstractContextManager[list[str]]:
+    """Leaves that multiple of `reserve_of` free on the nodes' mounted disks. Healed: the space is free again."""
+    return _held(cluster, targets, lambda disk: disk.leave_free(int(reserves * reserve_of(disk))), events, name)
+
+
 def disk_failed(
     cluster: KafkaCluster, targets: Targets, *, events: Events | None = None, name: str = "disk_failed"
 ) -> AbstractContextManager[list[str]]:
@@ -70,7 +112,7 @@ def disk_failed(
 def disk_filled(
     cluster: KafkaCluster, targets: Targets, *, events: Events | None = None, name: str = "disk_filled"
 ) -> Iterator[list[str]]:
-    """Fills the mounted disks of nodes under load until the nodes exit. Healed: they restart with free space."""
+    """Fills the mounted disks of nodes, reserves too, until the nodes exit. Healed: they restart with free space."""
     with _held(cluster, targets, DiskImage.fill, events, name) as names:
 
         def ended() -> bool | Pending:

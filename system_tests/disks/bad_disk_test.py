@@ -3,26 +3,20 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
 from pathlib import Path
 
-from ducktape.mark import ignore
-
 from harness.cluster.cluster_view import view
-from harness.cluster.disk_image import DiskImage, FileSystem, obstacle
+from harness.cluster.disk_image import obstacle
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.file_system import disk_failed, disk_hung, mount_disks
 from harness.faults.power import power_cut
 from harness.recording.log_errors import Allowed
-from harness.recording.metrics import scrape
 from system_tests.lib import acks, outages
 from system_tests.lib.base import PATIENT, RackTest
-from system_tests.lib.kafka_racks import ask
-from system_tests.lib.networks import Test
+from system_tests.lib.mounted_disks import add_second_disk, directory_gauge, needs_disks, wait_warning
 from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS
 from system_tests.lib.writers import Writers
-from system_tests.recovery.log_directories_test import set_log_dirs
 
 _ERRORS = "kafka_network_RequestMetrics_Errors_total"
 _ALLOWED = (
@@ -35,11 +29,6 @@ _ALLOWED = (
 )
 
 
-def needs_disks(file_system: FileSystem) -> Callable[[Test], Test]:
-    """Skips a test where images of this file system cannot be mounted."""
-    return lambda test: ignore(test) if obstacle(file_system) else test
-
-
 class BadDisk(RackTest):
     """Three racks with a broker each. Producers use acks=all and acks=min.insync.replicas."""
 
@@ -47,23 +36,7 @@ class BadDisk(RackTest):
     def test_writes_continue_and_nothing_is_lost(self) -> None:
         """A second disk hangs, fails and is replaced. Then another broker's only disk hangs and loses power."""
         with self.racks(self.spec("a:1,b:1,c:1", settings=PATIENT), _ALLOWED, shared=False) as kafka:
-            node = kafka.node("c1")
-            image = DiskImage(Path(node.host.root, "second"))
-
-            def add_disk() -> None:
-                kafka.kafka.stop("c1")
-                image.unmount()
-                image.directory.mkdir(exist_ok=True)
-                image.create("ext4")
-                set_log_dirs(node, node.data_dir, str(image.directory))
-                options = ("--cluster-id", kafka.kafka.state.cluster_id, "--config", node.properties_file)
-                done = node.tool(
-                    "kafka-storage.sh", "format", *options, "--no-initial-controllers", "--ignore-formatted"
-                )
-                assert done.code == 0, done
-                kafka.kafka.start("c1")
-
-            add_disk()
+            image = add_second_disk(kafka, "c1")
             writers = self._writers(kafka)
             with disk_hung(kafka.kafka, "c1", events=self.run):
                 self._wait_writable(writers, "hung")
@@ -77,7 +50,7 @@ class BadDisk(RackTest):
                 self._wait_writable(writers, "failed")
                 assert kafka.metric(_ERRORS, request="Produce", error="REQUEST_TIMED_OUT") == timeouts
                 expect_named(kafka, image.directory, "failed-directory", "LogDirectoryOffline")
-                add_disk()
+                add_second_disk(kafka, "c1")
             kafka.kafka.wait_in_sync()
 
             mount_disks(kafka.kafka, "b1", "xfs" if not obstacle("xfs") else "ext4")
@@ -103,17 +76,13 @@ class BadDisk(RackTest):
 
 
 def wait_fenced(kafka: KafkaRacks, name: str) -> None:
-    """Asks a1, because a broker with a hung disk does not respond."""
+    """Asks a1, because a broker with a hung disk does not respond. A second rack is fenced only after a minute."""
     broker, asked = kafka.node(name).node.id, [kafka.node("a1").node.endpoint]
-    wait_for(f"{name} to be fenced", lambda: broker not in view(asked).racks, 40, every=0.5)
+    wait_for(f"{name} to be fenced", lambda: broker not in view(asked).racks, outages.SECONDS, every=0.5)
 
 
 def expect_named(kafka: KafkaRacks, directory: Path, kind: str, gauge: str) -> None:
     """Waits until `status` names the directory of c1, and checks that the gauge of the alert does."""
-
-    def warnings() -> list[tuple[str, bool]]:
-        return [(each["kind"], str(directory) in each["text"]) for each in ask(kafka, "status")[1]["warnings"]]
-
-    wait_for(f"status to report a {kind}", lambda: warnings() == [(kind, True)], outages.SECONDS)
-    samples = [s for s in scrape(kafka.node("c1").node) if s.name == f"kafka_log_LogManager_{gauge}"]
-    assert [s.labels["directory"] for s in samples if s.value] == [str(directory)], samples
+    wait_warning(kafka, kind, directory)
+    found = directory_gauge(kafka.node("c1"), gauge)
+    assert [path for path, value in found.items() if value] == [str(directory)], found

@@ -13,10 +13,10 @@ from harness.faults.file_system import mount_disks
 from harness.faults.power import power_cut
 from harness.recording.log_errors import Allowed
 from harness.recording.segments import stored
-from system_tests.disks.bad_disk_test import needs_disks
 from system_tests.disks.verify_test import verify, wait_in_sync
 from system_tests.lib import acks, expect, outages
 from system_tests.lib.base import RackTest
+from system_tests.lib.mounted_disks import needs_disks
 from system_tests.lib.outages import SECONDS, TWO_RACKS
 from system_tests.lib.transactions import Transactions
 from system_tests.lib.writers import Writers

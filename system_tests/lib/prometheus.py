@@ -96,10 +96,10 @@ class Prometheus:
         return {" ".join(filter(None, (a["alertname"], a.get("rack")))) for a in alerts}
 
     def wait_firing(self, *names: str, seconds: float = 120) -> None:
-        """Waits until exactly these fire. Raises WaitTimeout."""
+        """Waits until exactly these fire, apart from warnings about the machine's own disk. Raises WaitTimeout."""
 
         def same() -> bool | Pending:
-            found = self.firing()
+            found = {name for name in self.firing() if not name.startswith("RackspanLogDirectoryFilling")}
             return found == set(names) or Pending(f"{sorted(found)} fire")
 
         wait_for(f"alerts {sorted(names)}", same, seconds, every=0.5)

@@ -43,6 +43,68 @@ tests:
               summary: A log directory is hung
               description: Directory /data of broker a1 completes no writes. Run kafka-racks.sh status.
               runbook_url: docs/operations/alerts.md#rackspanlogdirectoryhung
+  - name: a log directory fills up
+    interval: 1m
+    input_series:
+      - series: 'kafka_log_LogManager_LogDirectoryTotalBytes{job="kafka", node="a1", directory="/data"}'
+        values: '1000x8'
+      - series: 'kafka_log_LogManager_LogDirectoryWritableBytes{job="kafka", node="a1", directory="/data"}'
+        values: '200 200 200 100 100 100 0 0'
+      - series: 'kafka_log_LogManager_LogDirectoryFull{job="kafka", node="a1", directory="/data"}'
+        values: '0 0 0 0 0 0 1 1'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RackspanLogDirectoryFilling
+        exp_alerts: []
+      - eval_time: 5m
+        alertname: RackspanLogDirectoryFilling
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka, node: a1, directory: /data}
+            exp_annotations:
+              summary: A log directory is nearly full
+              description: Directory /data of broker a1 has 10% of its disk left for writes.
+              runbook_url: docs/operations/alerts.md#rackspanlogdirectoryfilling
+      - eval_time: 5m
+        alertname: RackspanLogDirectoryFull
+        exp_alerts: []
+      - eval_time: 7m
+        alertname: RackspanLogDirectoryFilling
+        exp_alerts: []
+      - eval_time: 7m
+        alertname: RackspanLogDirectoryFull
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kafka, node: a1, directory: /data}
+            exp_annotations:
+              summary: A log directory is full
+              description: Directory /data of broker a1 accepts no writes from clients. Free space.
+              runbook_url: docs/operations/alerts.md#rackspanlogdirectoryfull
+  - name: the disks of all brokers are slow, then one of them, then it stalls once
+    interval: 1m
+    input_series:
+      - series: 'kafka_log_LogManager_LogDirectorySlowPercent{job="kafka", node="a1", directory="/data"}'
+        values: '40 40 40 40 40 40 0 30 0'
+      - series: 'kafka_log_LogManager_LogDirectorySlowPercent{job="kafka", node="a1", directory="/idle"}'
+        values: '0x8'
+      - series: 'kafka_log_LogManager_LogDirectorySlowPercent{job="kafka", node="b1", directory="/data"}'
+        values: '30 30 30 5 5 5 0 0 0'
+      - series: 'kafka_log_LogManager_LogDirectorySlowPercent{job="other", node="x1", directory="/data"}'
+        values: '0x8'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RackspanLogDirectorySlow
+        exp_alerts: []
+      - eval_time: 5m
+        alertname: RackspanLogDirectorySlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka, node: a1, directory: /data}
+            exp_annotations:
+              summary: A log directory is slower than those of other brokers
+              description: >-
+                Appends in directory /data of broker a1 wait during 40 % of the time. Run kafka-racks.sh status.
+              runbook_url: docs/operations/alerts.md#rackspanlogdirectoryslow
+      - eval_time: 7m
+        alertname: RackspanLogDirectorySlow
+        exp_alerts: []
   - name: a log directory has failed
     interval: 15s
     input_series:
@@ -58,7 +120,7 @@ tests:
           - exp_labels: {severity: warning, job: kafka, node: a1, directory: /data}
             exp_annotations:
               summary: A log directory has failed
-              description: Directory /data of broker a1 is offline. Replace the disk.
+              description: Directory /data of broker a1 is offline. Run kafka-racks.sh status.
               runbook_url: docs/operations/alerts.md#rackspanlogdirectoryfailed
   - name: one rack from refusal for fourteen minutes and for sixteen
     interval: 15s

@@ -168,8 +168,41 @@ groups:
         annotations:
           summary: A log directory has failed
           description: >-
-            Directory {{ $labels.directory }} of broker {{ $labels.node }} is offline. Replace the disk.
+            Directory {{ $labels.directory }} of broker {{ $labels.node }} is offline. Run kafka-racks.sh status.
           runbook_url: docs/operations/alerts.md#rackspanlogdirectoryfailed
+      - alert: RackspanLogDirectoryFull
+        expr: kafka_log_LogManager_LogDirectoryFull > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A log directory is full
+          description: >-
+            Directory {{ $labels.directory }} of broker {{ $labels.node }} accepts no writes from clients. Free space.
+          runbook_url: docs/operations/alerts.md#rackspanlogdirectoryfull
+      - alert: RackspanLogDirectoryFilling
+        expr: |
+          kafka_log_LogManager_LogDirectoryWritableBytes / kafka_log_LogManager_LogDirectoryTotalBytes < 0.15
+          unless kafka_log_LogManager_LogDirectoryFull > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A log directory is nearly full
+          description: >-
+            Directory {{ $labels.directory }} of broker {{ $labels.node }} has {{ $value | humanizePercentage }} of its
+            disk left for writes.
+          runbook_url: docs/operations/alerts.md#rackspanlogdirectoryfilling
+      - alert: RackspanLogDirectorySlow
+        expr: |
+          kafka_log_LogManager_LogDirectorySlowPercent >= 10
+          >= on (job, cluster, namespace) group_left ()
+          3 * min by (job, cluster, namespace) (max without (directory) (kafka_log_LogManager_LogDirectorySlowPercent))
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A log directory is slower than those of other brokers
+          description: >-
+            Appends in directory {{ $labels.directory }} of broker {{ $labels.node }} wait during {{ $value }} % of the
+            time. Run kafka-racks.sh status.
+          runbook_url: docs/operations/alerts.md#rackspanlogdirectoryslow
       - alert: RackspanControllerMetricsMissing
         expr: |
           group by (job, cluster, namespace) (kafka_server_ReplicaManager_UnderMinRackIsrPartitionCount)

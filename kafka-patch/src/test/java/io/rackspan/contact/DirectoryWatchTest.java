@@ -4,12 +4,14 @@ package io.rackspan.contact;
 import org.apache.kafka.storage.internals.log.DirectoryAppends;
 
 import io.rackspan.failover.BadDirectory;
+import io.rackspan.failover.SlowDirectory;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -53,6 +55,30 @@ final class DirectoryWatchTest {
         }
         assertEquals(List.of(),
             DirectoryAppends.run("/two", 1, () -> check(10 * CHECKS, () -> DirectoryAppends.run("/two", 1, () -> 0))));
+    }
+
+    @Test
+    void slowShareCountsAppendsThatOutlastTheWaitAndForgetsThem() {
+        int samples = SlowDirectory.WINDOW_MS / DirectoryWatch.CHECK_MS;
+        for (int sample = 0; sample < samples / 4; sample++) {
+            DirectoryAppends.run("/two", 1, () -> sample(Runnable::run));
+            List<Runnable> later = new ArrayList<>();
+            DirectoryAppends.run("/one", 1, () -> sample(later::add));
+            DirectoryAppends.run("/one", 1, () -> {
+                later.forEach(Runnable::run); // A busy disk always has some append in progress.
+                return 0;
+            });
+        }
+        assertEquals(List.of(new SlowDirectory(7, "/two", 25)), watch.slowDirectories());
+        for (int sample = 0; sample < samples; sample++) {
+            sample(Runnable::run);
+        }
+        assertEquals(List.of(), watch.slowDirectories());
+    }
+
+    private int sample(Executor afterWait) {
+        watch.sample(afterWait);
+        return 0;
     }
 
     @Test

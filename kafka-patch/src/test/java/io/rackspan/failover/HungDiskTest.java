@@ -57,6 +57,62 @@ final class HungDiskTest {
     }
 
     @Test
+    void endOfASharedStallFencesNobody() {
+        try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
+            fenced(cluster, 8000, 8000, 8000);
+            assertEquals(List.of(), fenced(cluster, 11_000));
+            assertEquals(List.of(), fenced(cluster));
+            assertEquals(List.of(), cluster.elected);
+        }
+    }
+
+    @Test
+    void diskThatStaysHungAfterASharedStallIsFenced() {
+        try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
+            fenced(cluster, 8000, 8000, 8000);
+            fenced(cluster, 11_000);
+            fenced(cluster, 14_000);
+            assertEquals(List.of(1), fenced(cluster, 17_000));
+        }
+    }
+
+    @Test
+    void newControllerWaitsForEvidenceThatOtherDisksWork() {
+        try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
+            fenced(cluster, 8000, 8000, 8000);
+            cluster.takeOver(FailoverSettings.DEFAULT);
+            assertEquals(List.of(), fenced(cluster, 11_000, 11_000, 11_000));
+            assertEquals(List.of(), cluster.elected);
+        }
+    }
+
+    @Test
+    void nobodyIsFencedIfTheWorkingReplicasMissTheMinimums() {
+        try (TimedCluster outage = new TimedCluster("abc", REPLICAS);
+             TimedCluster twoRacks = new TimedCluster("abc", REPLICAS)) {
+            outage.alterIsr(0, List.of(1, 2), Electable.NONE);
+            assertEquals(List.of(), fenced(outage, 60_000));
+            assertEquals(List.of(), fenced(twoRacks, 60_000, 60_000));
+        }
+    }
+
+    @Test
+    void limitsOfEarlyFencingApply() {
+        try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
+            assertEquals(List.of(1), fenced(cluster, 5000));
+            fenced(cluster);
+            cluster.alterIsr(0, List.of(1, 2, 3), Electable.NONE);
+            cluster.run(5000);
+            assertEquals(List.of(), fenced(cluster, 5000), "the same process again");
+            cluster.badDirectories = List.of(new BadDirectory(2, "/data", 5000));
+            cluster.run(EarlyFencing.RACK_PAUSE_MS / 2);
+            assertEquals(List.of(1), cluster.fenced, "another rack");
+            cluster.run(EarlyFencing.RACK_PAUSE_MS / 2);
+            assertEquals(List.of(1, 2), cluster.fenced);
+        }
+    }
+
+    @Test
     void failedDirectoryDoesNotFenceItsBroker() {
         try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
             assertEquals(List.of(), fenced(cluster, BadDirectory.FAILED));
@@ -69,6 +125,8 @@ final class HungDiskTest {
             cluster.takeOver(FailoverSettings.OFF);
             assertEquals(List.of(), fenced(cluster, 60_000));
             cluster.takeOver(new FailoverSettings(true, true, 3000));
+            cluster.badDirectories = List.of();
+            cluster.run(15_000);
             assertEquals(List.of(), fenced(cluster, 14_000));
             assertEquals(List.of(1), fenced(cluster, 15_000));
         }

@@ -44,6 +44,7 @@ final class TimedCluster implements AutoCloseable {
     final List<Integer> fenced = new ArrayList<>();
     final List<Integer> elected = new ArrayList<>();
     List<BadDirectory> badDirectories = List.of();
+    List<LowSpace> lowSpace = List.of();
     boolean controllerRuns = true;
     /** Sees each record when it is written. */
     Consumer<ApiMessageAndVersion> observer = record -> { };
@@ -153,6 +154,7 @@ final class TimedCluster implements AutoCloseable {
         if (isConnected && time.milliseconds() - broker.lastHeartbeatMs >= ContactReport.PERIOD_MS) {
             broker.lastHeartbeatMs = time.milliseconds();
             BrokerHeartbeatRequestData heartbeat = broker.heartbeat();
+            LowSpace.into(heartbeat, lowSpace.stream().filter(low -> low.broker() == broker.id).toList());
             failover.review(BadDirectory.into(heartbeat,
                 badDirectories.stream().filter(bad -> bad.broker() == broker.id).toList()));
             controller.heartbeat(heartbeat);

@@ -56,10 +56,23 @@ public final class EarlyFencing {
         return last != null && last.brokerEpoch == broker.epoch() && nowMs - last.atMs < broker.silentMs();
     }
 
+    /** Notes that the controller fences a broker for a hung disk, unless the limits forbid it. */
+    public boolean tryBegin(int broker, long brokerEpoch, String rack, long nowMs) {
+        boolean isAllowed = isWithinLimits(broker, brokerEpoch, rack, nowMs);
+        if (isAllowed) {
+            decisions.put(broker, new Decision(brokerEpoch, rack, nowMs, nowMs));
+        }
+        return isAllowed;
+    }
+
     private boolean isAllowed(int suspect, Reachability.Broker broker, long nowMs) {
-        Decision last = decisions.get(suspect);
-        boolean hasPaused = last != null && last.brokerEpoch == broker.epoch() && nowMs - last.atMs < BROKER_PAUSE_MS;
-        return isUnderWay(suspect, broker, nowMs) || !hasPaused && decisions.values().stream()
-            .noneMatch(other -> !other.rack.equals(broker.rack()) && nowMs - other.atMs < RACK_PAUSE_MS);
+        return isUnderWay(suspect, broker, nowMs) || isWithinLimits(suspect, broker.epoch(), broker.rack(), nowMs);
+    }
+
+    private boolean isWithinLimits(int broker, long brokerEpoch, String rack, long nowMs) {
+        Decision last = decisions.get(broker);
+        boolean hasPaused = last != null && last.brokerEpoch == brokerEpoch && nowMs - last.atMs < BROKER_PAUSE_MS;
+        return !hasPaused && decisions.values().stream()
+            .noneMatch(other -> !other.rack.equals(rack) && nowMs - other.atMs < RACK_PAUSE_MS);
     }
 }

@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 public final class DynamicSettings {
 
     private static final Map<String, ConfigDef.ConfigKey> KEYS =
-        Stream.of(PipeliningConfigs.CONFIG_DEF, EarlyRemovalConfigs.CONFIG_DEF, FailoverConfigs.CONFIG_DEF)
+        Stream.of(PipeliningConfigs.CONFIG_DEF, EarlyRemovalConfigs.CONFIG_DEF, FailoverConfigs.CONFIG_DEF,
+                ReserveConfigs.CONFIG_DEF)
             .flatMap(definition -> definition.configKeys().values().stream())
             .collect(Collectors.toUnmodifiableMap(key -> key.name, key -> key));
 

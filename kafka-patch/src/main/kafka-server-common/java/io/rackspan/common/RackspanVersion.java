@@ -67,6 +67,11 @@ public enum RackspanVersion implements FeatureVersion {
         return level >= RSV_3.level;
     }
 
+    /** True if brokers keep a reserve of free space in their log directories. */
+    public static boolean hasDiskReserve(short level) {
+        return level >= RSV_3.level;
+    }
+
     /** Words for what to do where something needs a higher level. */
     public static String howToRaise() {
         return "Raise it with kafka-features.sh --bootstrap-server HOST:PORT upgrade --feature " + FEATURE_NAME + "=" + LATEST_PRODUCTION.level + ".";

@@ -43,6 +43,7 @@ public final class PartitionHooks {
     private final EarlyRemovalGate earlyRemoval;
     private final ThrottleExemptions exemptions;
     private final SequenceGaps gaps;
+    private final FullFollowers fullFollowers;
 
     /** @param partition is still being constructed, so only its constructor's arguments may be read here */
     public PartitionHooks(Partition partition, RackGates racks, AckQuorum quorum, MetadataCache metadata,
@@ -64,6 +65,7 @@ public final class PartitionHooks {
         this.earlyRemoval = gates.earlyRemoval();
         this.exemptions = new ThrottleExemptions(metadata, partition.replicaLagTimeMaxMs(), time);
         this.gaps = new SequenceGaps(partition, racks, metadata, StallWatch.of(listener), time);
+        this.fullFollowers = new FullFollowers(partition, racks);
     }
 
     public QuorumGates quorumGates() {
@@ -80,6 +82,10 @@ public final class PartitionHooks {
 
     public SequenceGaps sequenceGaps() {
         return gaps;
+    }
+
+    public FullFollowers fullFollowers() {
+        return fullFollowers;
     }
 
     /** The partition has taken over metadata in which this broker leads. Needs the write lock. */
@@ -105,6 +111,7 @@ public final class PartitionHooks {
         quorum.endTerm();
         electable.forget();
         earlyRemoval.forget();
+        fullFollowers.clear();
     }
 
     /** Checks again after a change of racks or of what is required of them. */

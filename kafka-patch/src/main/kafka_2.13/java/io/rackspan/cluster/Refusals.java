@@ -27,6 +27,7 @@ public final class Refusals {
     /** True if the answer to a request with these acks has the text of that error. */
     public static boolean haveText(Throwable error, short acks) {
         return error instanceof NotEnoughRacksException || error instanceof InconsistentReplicaConfigurationException ||
+            error instanceof DiskReserve.DiskFull ||
             error instanceof NotEnoughReplicasException && acks == ProduceAcks.MIN_INSYNC_REPLICAS;
     }
 

@@ -49,6 +49,14 @@ public final class RejectedBatches {
         return error;
     }
 
+    /** Records that the leader's disk had no room for this batch, and returns the error. It applies to every topic. */
+    public RetriableException rejectedForSpace(Batch batch) {
+        if (batch != null) {
+            rejections.add(batch.producerId(), batch, next -> new DiskReserve.DiskFull());
+        }
+        return new DiskReserve.DiskFull();
+    }
+
     /** True if no rejection is remembered, so that {@link #checkOrder} need not be called. */
     public boolean isEmpty() {
         return rejections.isEmptyAfterExpiry();

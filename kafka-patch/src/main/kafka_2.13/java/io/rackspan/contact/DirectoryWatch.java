@@ -13,20 +13,22 @@ import org.apache.kafka.storage.internals.log.DirectoryAppends;
 
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.failover.BadDirectory;
+import io.rackspan.failover.SlowDirectory;
 
 import java.io.File;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Reports a broker's failed and stalled log directories in its heartbeats, from level 1. It neither touches a disk nor
- * logs, because either could hang too.
+ * Reports a broker's failed, stalled and slow log directories in its heartbeats, from level 1. It neither touches a
+ * disk nor logs, because either could hang too.
  */
 public final class DirectoryWatch implements MetadataPublisher {
 
@@ -35,11 +37,13 @@ public final class DirectoryWatch implements MetadataPublisher {
     /** Stalls are reported early, so that the controller can tell whether other brokers' disks hang as well. */
     private static final int REPORTED_MS = 1000;
     private static final String GAUGE = "LogDirectoryHung";
+    private static final String SLOW = "LogDirectorySlowPercent";
 
     private final int brokerId;
     private final Predicate<String> isOffline;
     private final Map<String, DirectoryAppends> appends = new TreeMap<>();
     private final Map<String, Integer> stalledMs = new ConcurrentHashMap<>();
+    private final Map<String, SlowShare> slow = new TreeMap<>();
     private final KafkaMetricsGroup metrics = new KafkaMetricsGroup("kafka.log", "LogManager");
     private final ScheduledExecutorService timer =
         Executors.newSingleThreadScheduledExecutor(ThreadUtils.createThreadFactory("directory-watch", true));
@@ -59,9 +63,11 @@ public final class DirectoryWatch implements MetadataPublisher {
         appends.computeIfAbsent(path, DirectoryAppends::watch);
         stalledMs.put(path, 0);
         metrics.newGauge(GAUGE, () -> stalledMs.get(path) >= BadDirectory.HUNG_MS ? 1 : 0, tags(path));
+        SlowShare share = slow.computeIfAbsent(path, added -> new SlowShare(SlowDirectory.WINDOW_MS / CHECK_MS));
+        metrics.newGauge(SLOW, share::percent, tags(path));
     }
 
-    private static Map<String, String> tags(String path) {
+    static Map<String, String> tags(String path) {
         return Map.of("logDirectory", path);
     }
 
@@ -70,6 +76,26 @@ public final class DirectoryWatch implements MetadataPublisher {
         appends.forEach((path, counted) -> stalledMs.put(path,
             counted.checkStalled() ? Math.min(stalledMs.get(path), Integer.MAX_VALUE - CHECK_MS) + CHECK_MS : 0));
         isHung = stalledMs.values().stream().anyMatch(ms -> ms >= BadDirectory.HUNG_MS);
+    }
+
+    /**
+     * Takes a sample of each directory. It is slow if an append that is pending now is still pending when
+     * {@code afterWait} runs the second look. A pause of the process therefore counts as one sample at most.
+     */
+    void sample(Executor afterWait) {
+        appends.forEach((path, counted) -> {
+            long begun = counted.begun();
+            if (counted.isPending(begun)) {
+                afterWait.execute(() -> slow.get(path).add(counted.isPending(begun)));
+            } else {
+                slow.get(path).add(false);
+            }
+        });
+    }
+
+    List<SlowDirectory> slowDirectories() {
+        return slow.keySet().stream().map(path -> new SlowDirectory(brokerId, path, slow.get(path).percent()))
+            .filter(directory -> directory.percent() > 0).toList();
     }
 
     List<BadDirectory> badDirectories() {
@@ -88,6 +114,7 @@ public final class DirectoryWatch implements MetadataPublisher {
     public void addTo(ApiMessage request) {
         if (isReporting && request instanceof BrokerHeartbeatRequestData) {
             BadDirectory.into(request, badDirectories());
+            SlowDirectory.into(request, slowDirectories());
         }
     }
 
@@ -101,7 +128,10 @@ public final class DirectoryWatch implements MetadataPublisher {
         isReporting = RackspanVersion.levelIn(image.features().finalizedVersions()) > 0;
         if (!isStarted) {
             isStarted = true;
-            timer.scheduleWithFixedDelay(this::check, CHECK_MS, CHECK_MS, TimeUnit.MILLISECONDS);
+            timer.scheduleWithFixedDelay(() -> {
+                check();
+                sample(look -> timer.schedule(look, SlowDirectory.WAIT_MS, TimeUnit.MILLISECONDS));
+            }, CHECK_MS, CHECK_MS, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -109,6 +139,6 @@ public final class DirectoryWatch implements MetadataPublisher {
     public void close() {
         timer.shutdownNow();
         appends.values().forEach(DirectoryAppends::close);
-        appends.keySet().forEach(path -> metrics.removeMetric(GAUGE, tags(path)));
+        appends.keySet().forEach(path -> List.of(GAUGE, SLOW).forEach(name -> metrics.removeMetric(name, tags(path))));
     }
 }

@@ -17,6 +17,7 @@ import org.apache.kafka.server.PartitionFetchState;
 import org.apache.kafka.server.ReplicaFetch;
 import org.apache.kafka.server.ResultWithPartitions;
 import org.apache.kafka.server.common.MetadataVersion;
+import org.apache.kafka.storage.internals.log.DirectorySpace;
 
 import org.slf4j.Logger;
 
@@ -24,6 +25,7 @@ import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.RackRules;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
@@ -85,7 +87,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         if (connection.isStreaming()) {
             Set<TopicPartition> offline = positions.update(partitions, reviewed);
             if (!wanted || stream.positions().isEmpty()) {
-                end("no partition needs it, or streams are turned off", 0);
+                end("no partition needs it, a disk is full, or streams are turned off", 0);
             } else if (window.roundTripNanos() < minRoundTripNanos / 2) {
                 distance.foundNear();
                 end("the leader is near", RETRY_NANOS);
@@ -135,8 +137,8 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         if (hasLevel && !hasConfiguredBuffer) {
             connection.leaveBufferToKernel();
         }
-        // A stream sends records at once, which would ignore a minimum size.
-        wanted = hasLevel &&
+        // A stream sends records at once, which would ignore a minimum size and a full disk.
+        wanted = hasLevel && !lacksRoom() &&
             config.getBoolean(PipeliningConfigs.FETCH_STREAM_ENABLE) && config.replicaFetchMinBytes() <= 1 &&
             partitions.stream().anyMatch(partition -> rules.minRacks(partition.topic()) > 1);
         long configured = TimeUnit.MILLISECONDS.toNanos(config.getInt(PipeliningConfigs.FETCH_STREAM_MIN_RTT_MS));
@@ -145,6 +147,11 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         }
         minRoundTripNanos = configured;
         return true;
+    }
+
+    private boolean lacksRoom() {
+        return config.logDirs().stream().map(directory -> DirectorySpace.of(new File(directory).getAbsolutePath()))
+            .anyMatch(space -> space != null && space.state().stopped().contains(DirectorySpace.Use.COPY));
     }
 
     private void beginIfFar() {

@@ -10,6 +10,7 @@ import io.rackspan.common.DynamicSettings;
 import io.rackspan.common.FailoverSettings;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.failover.ContactReport;
+import io.rackspan.failover.EarlyFencing;
 import io.rackspan.failover.FailoverMetrics;
 import io.rackspan.failover.Reachability;
 import io.rackspan.failover.Witnesses;
@@ -23,7 +24,8 @@ import java.util.function.Supplier;
 
 /**
  * Acts on the contact reports in heartbeats: it fences {@link SilentBrokers} and replaces {@link IsolatedLeaders}. Only
- * a report of silence causes any work. Used by the controller's event thread.
+ * a report of silence causes any work. It also passes the reports on disks to {@link BadDisks} and {@link FullDisks}.
+ * Used by the controller's event thread.
  */
 final class EarlyFailover {
 
@@ -36,7 +38,7 @@ final class EarlyFailover {
 
     /** What has been learned since this controller became active. Kafka creates the heartbeat manager then. */
     private record Term(BrokerHeartbeatManager heartbeats, Witnesses witnesses, SilentBrokers silent,
-                        IsolatedLeaders isolated) { }
+                        IsolatedLeaders isolated, BadDisks hung, FullDisks full) { }
 
     /** In a large cluster, many heartbeats report the same silence. Looks in vain get a fifth of the thread's time. */
     private static final int REST_FACTOR = 4;
@@ -46,7 +48,7 @@ final class EarlyFailover {
     private final FailoverMetrics metrics;
     private final Time time;
     private final Submit submit;
-    private final BadDisks disks;
+    private final DiskReports disks;
     private Term term;
     private long restUntilMs = Long.MIN_VALUE;
 
@@ -57,16 +59,19 @@ final class EarlyFailover {
         this.metrics = metrics;
         this.time = time;
         this.submit = submit;
-        this.disks = new BadDisks(managers, time, submit);
+        this.disks = new DiskReports(time);
     }
 
-    BadDisks disks() {
+    DiskReports disks() {
         return disks;
     }
 
     /** See {@link BadDisks#review}. */
     boolean review(BrokerHeartbeatRequestData heartbeat) {
-        return disks.review(heartbeat, this::settings);
+        managers.brokers.checkBrokerEpoch(heartbeat.brokerId(), heartbeat.brokerEpoch());
+        disks.received(heartbeat);
+        term().full.review(heartbeat.brokerId(), time.hiResClockMs());
+        return term().hung.review(heartbeat, this::settings, time.hiResClockMs());
     }
 
     /** Takes note of a heartbeat that the controller has accepted. */
@@ -118,9 +123,11 @@ final class EarlyFailover {
     private Term term() {
         BrokerHeartbeatManager heartbeats = managers.brokers.heartbeatManager();
         if (term == null || term.heartbeats != heartbeats) {
+            EarlyFencing fencing = new EarlyFencing();
             term = new Term(heartbeats, new Witnesses(),
-                new SilentBrokers(managers.brokers, managers.partitions, managers.configs, metrics::fenced),
-                new IsolatedLeaders(managers.partitions, metrics::handedOver));
+                new SilentBrokers(fencing, managers.brokers, managers.partitions, managers.configs, metrics::fenced),
+                new IsolatedLeaders(managers.partitions, metrics::handedOver),
+                new BadDisks(managers, disks, fencing, submit), new FullDisks(managers.partitions, disks, submit));
         }
         return term;
     }

@@ -8,7 +8,6 @@ import org.apache.kafka.server.common.TopicIdPartition;
 
 import io.rackspan.failover.Isolation;
 import io.rackspan.failover.Reachability;
-import io.rackspan.metadata.EligibleSpan;
 import io.rackspan.metadata.RecoveryRules;
 
 import org.slf4j.Logger;
@@ -64,7 +63,7 @@ final class IsolatedLeaders {
         PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
         List<Integer> replicas = Replicas.toList(partition.replicas);
         List<Integer> alive = replicas.stream().filter(replica -> rules.isAlive(partition, replica)).toList();
-        Predicate<List<Integer>> meetsMinimums = minimums(topic, partition);
+        Predicate<List<Integer>> meetsMinimums = moves.minimums(topic, partition);
         for (Isolation.Successor next : isolation.successors(view, partition.leader, alive, meetsMinimums)) {
             List<Integer> leaving = replicas.stream().filter(replica -> !next.reached().contains(replica)).toList();
             Optional<ApiMessageAndVersion> change = moves.move(id, leaving, replica -> replica == next.broker());
@@ -91,19 +90,10 @@ final class IsolatedLeaders {
         List<Integer> alive = replicas.stream().filter(replica -> rules.isAlive(partition, replica)).toList();
         List<Integer> reached = alive.stream().filter(replica -> !view.isCutOff(replica, partition.leader)).toList();
         if (rules.declaredRacks() <= 1 || alive.stream().map(view::rack).distinct().count() != 2
-                || minimums(topic, partition).test(reached)) {
+                || moves.minimums(topic, partition).test(reached)) {
             return Optional.empty();
         }
         List<Integer> leaving = replicas.stream().filter(each -> !view.isCutOff(each, partition.leader)).toList();
         return moves.move(id, leaving, replica -> replica == preferred);
-    }
-
-    /** The test of an ISR against the minimums that are in force, so a degrade counts. */
-    private Predicate<List<Integer>> minimums(String topic, PartitionRegistration partition) {
-        EligibleSpan span = partitions.eligibleSpan(topic);
-        List<Integer> replicas = Replicas.toList(partition.replicas);
-        List<Integer> original = EligibleSpan.original(replicas, Replicas.toList(partition.addingReplicas));
-        int minReplicas = span.minIsr(partitions.getTopicEffectiveMinIsr(topic), replicas);
-        return isr -> isr.size() >= minReplicas && span.isMet(isr, original);
     }
 }

@@ -8,11 +8,14 @@ import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
 
+import io.rackspan.metadata.EligibleSpan;
+
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 
 /** Takes leadership from a broker that is not fenced and may still be running, by an ordinary clean election. */
 final class LeaderMoves {
@@ -46,6 +49,15 @@ final class LeaderMoves {
         return ledBy(broker).stream()
             .filter(id -> configs.uncleanLeaderElectionEnabledForTopic(partitions.getTopic(id.topicId()).name()))
             .anyMatch(id -> move(id, leaving, replica -> true).isEmpty());
+    }
+
+    /** The test of an ISR against the minimums that are in force, so a degrade counts. */
+    Predicate<List<Integer>> minimums(String topic, PartitionRegistration partition) {
+        EligibleSpan span = partitions.eligibleSpan(topic);
+        List<Integer> replicas = Replicas.toList(partition.replicas);
+        List<Integer> original = EligibleSpan.original(replicas, Replicas.toList(partition.addingReplicas));
+        int minReplicas = span.minIsr(partitions.getTopicEffectiveMinIsr(topic), replicas);
+        return isr -> isr.size() >= minReplicas && span.isMet(isr, original);
     }
 
     private static boolean isCleanElection(PartitionChangeRecord change) {

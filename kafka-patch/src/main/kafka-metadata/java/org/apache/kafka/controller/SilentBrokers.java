@@ -24,15 +24,16 @@ final class SilentBrokers {
 
     private static final Logger LOG = LoggerFactory.getLogger(SilentBrokers.class);
 
-    private final EarlyFencing fencing = new EarlyFencing();
+    private final EarlyFencing fencing;
     private final ClusterControlManager brokers;
     private final ReplicationControlManager partitions;
     private final ConfigurationControlManager configs;
     private final LeaderMoves moves;
     private final Runnable onDecision;
 
-    SilentBrokers(ClusterControlManager brokers, ReplicationControlManager partitions,
+    SilentBrokers(EarlyFencing fencing, ClusterControlManager brokers, ReplicationControlManager partitions,
                   ConfigurationControlManager configs, Runnable onDecision) {
+        this.fencing = fencing;
         this.brokers = brokers;
         this.partitions = partitions;
         this.configs = configs;

@@ -13,7 +13,6 @@ import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.common.KRaftVersion;
 
 import io.rackspan.common.BlockingClient;
-import io.rackspan.failover.BadDirectory;
 import io.rackspan.prediction.ClusterView;
 
 import java.io.IOException;
@@ -25,8 +24,6 @@ import java.util.concurrent.ExecutionException;
 
 /** Warnings about disks and controllers, which the state of the partitions does not show. */
 final class NodeWarnings {
-
-    static final String STALLED_WRITES = "stalled-writes";
 
     private static final int TIMEOUT_MS = 3000;
     private static final int BROKERS_ASKED = 3;
@@ -48,34 +45,19 @@ final class NodeWarnings {
         }
     }
 
-    /** Warns of failed and hung log directories. */
-    static void addDisks(Invocation call) throws InterruptedException, UsageException {
+    /** Warns of failed, hung, full and slow log directories. */
+    static void addDisks(Invocation call, ClusterView view) throws InterruptedException, UsageException {
         try {
             Collection<Node> running =
                 call.admin().describeCluster(new DescribeClusterOptions().timeoutMs(TIMEOUT_MS)).nodes().get();
-            addDisks(read(call, running), running.stream().map(Node::id).toList(), call.output());
+            read(call, running).addTo(call.output(), view, running.stream().map(Node::id).toList());
         } catch (IOException | ExecutionException e) {
             call.output().warn("unknown-directories", "The state of the log directories is unknown: " + e.getMessage());
         }
     }
 
-    static void addDisks(List<BadDirectory> directories, List<Integer> running, Output output) {
-        for (BadDirectory directory : directories) {
-            String name = "Log directory " + directory.path() + " of broker " + directory.broker();
-            if (directory.isFailed()) {
-                output.warn("failed-directory", name + " has failed. Replace the disk.");
-            } else if (directory.isHung()) {
-                boolean isRunning = running.contains(directory.broker());
-                output.warn(isRunning ? STALLED_WRITES : "hung-directory",
-                    name + " has been hung for " + directory.stalledMs() / 1000 + " s. "
-                    + (isRunning ? "Writes to its partitions stall until the disk responds or you kill the broker."
-                        : "The broker is fenced until the disk responds."));
-            }
-        }
-    }
-
     /** Asks the controller through any broker, because a broker with a hung disk may not respond. */
-    private static List<BadDirectory> read(Invocation call, Collection<Node> brokers)
+    private static DiskWarnings read(Invocation call, Collection<Node> brokers)
             throws IOException, UsageException {
         IOException failure = new IOException("No broker is running");
         Comparator<Node> gatewayFirst = Comparator.comparing(node -> node.id() != call.connection().gateway().id());
@@ -84,7 +66,7 @@ final class NodeWarnings {
         try (BlockingClient client = new BlockingClient(channels, TIMEOUT_MS)) {
             for (Node broker : brokers.stream().sorted(gatewayFirst).limit(BROKERS_ASKED).toList()) {
                 try {
-                    return BadDirectory.in(client.send(InetSocketAddress.createUnresolved(broker.host(), broker.port()),
+                    return DiskWarnings.in(client.send(InetSocketAddress.createUnresolved(broker.host(), broker.port()),
                         new ListPartitionReassignmentsRequest.Builder(
                             new ListPartitionReassignmentsRequestData().setTopics(List.of()))));
                 } catch (IOException e) {

@@ -98,11 +98,6 @@ final class Output {
         return isWithheld;
     }
 
-    /** True if a disk stalls writes that the metadata shows as possible. */
-    boolean hasStalledWrites() {
-        return warnings.stream().anyMatch(warning -> warning.kind.equals(NodeWarnings.STALLED_WRITES));
-    }
-
     boolean isVerbose() {
         return verbose;
     }

@@ -81,8 +81,8 @@ final class StatusReport {
         if (blocked > 0) {
             parts.add(blocked + " of " + Report.count(topics.size(), "topic") + (blocked == 1 ? " rejects" : " reject")
                 + " writes with acks=all");
-        } else if (output.hasStalledWrites()) {
-            parts.add("A hung disk stalls writes");
+        } else if (DiskWarnings.effectOnWrites(output).isPresent()) {
+            parts.add(DiskWarnings.effectOnWrites(output).get());
         } else {
             parts.add((topics.size() == 1 ? "Topic " + topics.get(0).name() + " accepts"
                 : "All " + topics.size() + " topics accept") + " writes with acks=all");

@@ -80,7 +80,7 @@ final class StatusVerb implements Verb {
         ClusterReader.Snapshot snapshot = call.snapshot();
         ClusterView view = call.located(snapshot.view());
         if (view.level() > 0)
-            NodeWarnings.addDisks(call);
+            NodeWarnings.addDisks(call, view);
         NodeWarnings.addQuorum(call, view);
         return run(view, call.selectedTopics(view), snapshot.unenforced(), call.output());
     }
@@ -94,7 +94,7 @@ final class StatusVerb implements Verb {
         Losses losses = new Losses(view);
         List<Rows> found = topics.stream().map(topic -> rows(view, losses, topic)).toList();
         Verdict answer = found.stream().flatMap(rows -> rows.now().stream()).map(Prediction::fine).reduce(Quorum.after(view, Loss.NONE), Verdict::and)
-            .and(Verdict.of(!output.hasStalledWrites()));
+            .and(Verdict.of(DiskWarnings.effectOnWrites(output).isEmpty()));
         // A degraded topic accepts writes on either side of a cut.
         if (output.reach().splitsAnIsr(topics.stream().filter(topic -> DegradeVerb.of(topic) == null).toList())) {
             answer = output.confirm(answer, List.of());

@@ -15,6 +15,7 @@ public final class DirectoryAppends implements AutoCloseable {
     private final String directory;
     private final AtomicLong begun = new AtomicLong();
     private final AtomicLong ended = new AtomicLong();
+    private final AtomicLong pendingBytes = new AtomicLong();
     private long endedBefore;
     private boolean wasPending;
 
@@ -36,11 +37,29 @@ public final class DirectoryAppends implements AutoCloseable {
             return append.get();
         }
         appends.begun.incrementAndGet();
+        appends.pendingBytes.addAndGet(bytes);
         try {
             return append.get();
         } finally {
+            appends.pendingBytes.addAndGet(-bytes);
             appends.ended.incrementAndGet();
         }
+    }
+
+    /** The size of the appends that are in progress in a directory. */
+    static long pendingBytes(String directory) {
+        DirectoryAppends appends = WATCHED.get(directory);
+        return appends == null ? 0 : appends.pendingBytes.get();
+    }
+
+    /** The number of appends that have begun. */
+    public long begun() {
+        return begun.get();
+    }
+
+    /** True if fewer appends have ended than {@link #begun} returned, so that one of those is still pending. */
+    public boolean isPending(long begunEarlier) {
+        return ended.get() < begunEarlier;
     }
 
     /** True if an append was pending at the previous call and none has ended since. Only one thread may call it. */

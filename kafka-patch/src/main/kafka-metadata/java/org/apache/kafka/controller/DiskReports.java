@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+package org.apache.kafka.controller;
+
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.protocol.Message;
+import org.apache.kafka.common.utils.Time;
+
+import io.rackspan.failover.BadDirectory;
+import io.rackspan.failover.LowSpace;
+import io.rackspan.failover.SlowDirectory;
+
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
+
+/**
+ * What the brokers' last heartbeats said about their log directories. A disk counts as healthy only on the evidence of
+ * a recent heartbeat. The controller's event thread writes, and any thread may read.
+ */
+final class DiskReports {
+
+    /** Tools no longer see the report of a broker that has sent no heartbeat for this time. */
+    private static final long SHOWN_MS = 30_000;
+
+    /** A decision rests only on reports that are younger. Brokers send heartbeats every 2 s by default. */
+    private static final long CURRENT_MS = 5000;
+
+    /** @param workingSinceMs the first of the unbroken series of heartbeats that reported no stall, or this one */
+    private record Report(long atMs, long workingSinceMs, List<BadDirectory> bad, List<LowSpace> low,
+                          List<SlowDirectory> slow) { }
+
+    private final Map<Integer, Report> reports = new ConcurrentSkipListMap<>();
+    private final Time time;
+
+    DiskReports(Time time) {
+        this.time = time;
+    }
+
+    void received(BrokerHeartbeatRequestData heartbeat) {
+        long nowMs = time.hiResClockMs();
+        List<BadDirectory> bad = BadDirectory.in(heartbeat);
+        Report before = current(heartbeat.brokerId());
+        boolean continues = before != null && !stalls(before.bad) && !stalls(bad);
+        reports.put(heartbeat.brokerId(), new Report(nowMs, continues ? before.workingSinceMs : nowMs, bad,
+            LowSpace.in(heartbeat), SlowDirectory.in(heartbeat)));
+    }
+
+    /** The failed and stalled directories of all brokers. */
+    List<BadDirectory> reported() {
+        return shown(Report::bad);
+    }
+
+    /** Adds the reports of all brokers to a response, and returns it. */
+    <T extends Message> T into(T response) {
+        BadDirectory.into(response, reported());
+        LowSpace.into(response, shown(Report::low));
+        return SlowDirectory.into(response, shown(Report::slow));
+    }
+
+    /** True if the broker has reported no stall in the heartbeats of this last period. */
+    boolean hasWorkedFor(int broker, long durationMs) {
+        Report report = current(broker);
+        return report != null && report.atMs - report.workingSinceMs >= durationMs;
+    }
+
+    /** True if the broker reports neither a stall nor little space in that directory. */
+    boolean hasRoom(int broker, Uuid directory) {
+        Report report = current(broker);
+        return report != null && !stalls(report.bad)
+            && report.low.stream().noneMatch(low -> low.directory().equals(directory));
+    }
+
+    List<Uuid> fullDirectories(int broker) {
+        Report report = current(broker);
+        return report == null ? List.of()
+            : report.low.stream().filter(LowSpace::isFull).map(LowSpace::directory).toList();
+    }
+
+    private Report current(int broker) {
+        Report report = reports.get(broker);
+        return report != null && time.hiResClockMs() - report.atMs < CURRENT_MS ? report : null;
+    }
+
+    private <T> List<T> shown(Function<Report, List<T>> part) {
+        return reports.values().stream().filter(report -> time.hiResClockMs() - report.atMs < SHOWN_MS)
+            .flatMap(report -> part.apply(report).stream()).toList();
+    }
+
+    private static boolean stalls(List<BadDirectory> directories) {
+        return directories.stream().anyMatch(directory -> !directory.isFailed());
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package org.apache.kafka.controller;
+
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.common.TopicIdPartition;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Moves leadership away from a full log directory if the in-sync replicas with room meet the minimums. In Kafka the
+ * directory would fail, which moves its leaders too. Nothing moves when all disks fill up together.
+ */
+final class FullDisks {
+
+    private static final Logger LOG = LoggerFactory.getLogger(FullDisks.class);
+
+    /** The interval between looks at the partitions of a full broker. */
+    private static final long REVIEW_MS = 1000;
+
+    private final ReplicationControlManager partitions;
+    private final DiskReports reports;
+    private final EarlyFailover.Submit submit;
+    private final LeaderMoves moves;
+    private final Map<Integer, Long> nextReviewMs = new HashMap<>();
+
+    FullDisks(ReplicationControlManager partitions, DiskReports reports, EarlyFailover.Submit submit) {
+        this.partitions = partitions;
+        this.reports = reports;
+        this.submit = submit;
+        this.moves = new LeaderMoves(partitions);
+    }
+
+    /** Acts on the report in a broker's heartbeat. */
+    void review(int broker, long nowMs) {
+        if (!reports.fullDirectories(broker).isEmpty() && nowMs >= nextReviewMs.getOrDefault(broker, nowMs)) {
+            nextReviewMs.put(broker, nowMs + REVIEW_MS);
+            submit.accept(() -> moveLeaders(broker));
+        }
+    }
+
+    private ControllerResult<Void> moveLeaders(int broker) {
+        List<Uuid> full = reports.fullDirectories(broker);
+        List<ApiMessageAndVersion> records =
+            moves.ledBy(broker).stream().flatMap(id -> move(id, full).stream()).toList();
+        if (!records.isEmpty()) {
+            LOG.warn("A log directory of broker {} is full. Moving the leadership of {} partition(s) to replicas that "
+                + "have room.", broker, records.size());
+        }
+        return ControllerResult.of(records, null);
+    }
+
+    private Optional<ApiMessageAndVersion> move(TopicIdPartition id, List<Uuid> full) {
+        PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
+        if (!full.contains(partition.directory(partition.leader))) {
+            return Optional.empty();
+        }
+        List<Integer> withRoom = Replicas.toList(partition.isr).stream()
+            .filter(replica -> reports.hasRoom(replica, partition.directory(replica))).toList();
+        return moves.minimums(partitions.getTopic(id.topicId()).name(), partition).test(withRoom)
+            ? moves.move(id, List.of(partition.leader), withRoom::contains) : Optional.empty();
+    }
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package org.apache.kafka.storage.internals.log;
+
+import java.io.File;
+import java.util.EnumSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+
+/**
+ * Keeps a reserve of free space in one log directory. Kafka takes a directory offline when a write fails, and exits
+ * when the last one or that of the metadata log is offline. Thread-safe.
+ */
+public final class DirectorySpace implements AutoCloseable {
+
+    /**
+     * The kinds of write, in the order in which they stop. Followers stop later than clients, so that they stay in sync
+     * when all disks fill up together. The metadata log, checkpoints and deletions never stop.
+     */
+    public enum Use {
+        CLIENT(1), COPY(2), INTERNAL(8);
+
+        private final int divisor;
+
+        Use(int divisor) {
+            this.divisor = divisor;
+        }
+    }
+
+    /** The reserve is the lesser of the two sizes. It is measured and reported even if it is not enforced. */
+    public record Settings(boolean isEnforced, long bytes, int percent) { }
+
+    /** The result of a measurement. A file system that does not tell its size has no reserve. */
+    public record State(boolean isEnforced, long freeBytes, long totalBytes, long reserveBytes, Set<Use> stopped) {
+
+        /** The free space below which this kind of write stops. */
+        public long limit(Use use) {
+            return reserveBytes / use.divisor;
+        }
+
+        /** The bytes that may be written between two measurements, and that must be free above a limit to resume. */
+        public long step() {
+            return reserveBytes / 32;
+        }
+    }
+
+    /** Static, because a log, its cleaner and its fetcher share no object. */
+    private static final Map<String, DirectorySpace> WATCHED = new ConcurrentHashMap<>();
+
+    private final File directory;
+    private final Supplier<Settings> settings;
+    private final AtomicLong unmeasuredBytes = new AtomicLong();
+
+    /** The first write causes a measurement, because it exceeds a step of 0. */
+    private volatile State state = new State(true, 0, 0, 0, Set.of());
+
+    private DirectorySpace(File directory, Supplier<Settings> settings) {
+        this.directory = directory;
+        this.settings = settings;
+    }
+
+    /** Limits the writes to a directory until the result is closed. Call {@link #measure} at intervals. */
+    public static DirectorySpace watch(File directory, Supplier<Settings> settings) {
+        DirectorySpace space = new DirectorySpace(directory, settings);
+        WATCHED.put(directory.getAbsolutePath(), space);
+        return space;
+    }
+
+    /** Null if no directory with this absolute path is watched. */
+    public static DirectorySpace of(String directory) {
+        return directory == null ? null : WATCHED.get(directory);
+    }
+
+    public State state() {
+        return state;
+    }
+
+    /** True if the bytes may be appended now. A full load uses up a small reserve sooner than a timer would notice. */
+    public boolean admits(Use use, int bytes) {
+        State now = state;
+        if (!now.isEnforced || bytes == 0) {
+            return true;
+        }
+        if (!now.stopped.contains(use) && unmeasuredBytes.addAndGet(bytes) > now.step()) {
+            now = measure();
+            if (now.isEnforced && now.freeBytes - bytes < now.step()) {
+                return false; // The batch is about as large as the reserve.
+            }
+        }
+        return !now.stopped.contains(use);
+    }
+
+    /** Asks the file system for its free space. Appends that are in progress count as written. */
+    public synchronized State measure() {
+        unmeasuredBytes.set(0);
+        Settings wanted = settings.get();
+        long pendingBytes = DirectoryAppends.pendingBytes(directory.getAbsolutePath());
+        long freeBytes = Math.max(0, directory.getUsableSpace() - pendingBytes);
+        long totalBytes = directory.getTotalSpace();
+        long reserveBytes = Math.min(wanted.bytes, totalBytes / 100 * wanted.percent);
+        Set<Use> stopped = EnumSet.noneOf(Use.class);
+        State next = new State(wanted.isEnforced && reserveBytes > 0, freeBytes, totalBytes, reserveBytes, stopped);
+        for (Use use : Use.values()) {
+            if (next.isEnforced && freeBytes < next.limit(use) + (state.stopped.contains(use) ? next.step() : 0)) {
+                stopped.add(use);
+            }
+        }
+        state = next;
+        return next;
+    }
+
+    @Override
+    public void close() {
+        WATCHED.remove(directory.getAbsolutePath(), this);
+    }
+}

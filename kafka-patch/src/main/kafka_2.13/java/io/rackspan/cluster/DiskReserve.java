@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.cluster;
+
+import org.apache.kafka.common.errors.NotEnoughReplicasException;
+import org.apache.kafka.storage.internals.log.AppendOrigin;
+import org.apache.kafka.storage.internals.log.DirectorySpace;
+import org.apache.kafka.storage.internals.log.DirectorySpace.Use;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
+
+import io.rackspan.metadata.InternalTopics;
+
+/** Applies the {@link DirectorySpace} of a log to the appends of leaders and followers. */
+public final class DiskReserve {
+
+    /** The partition size in a fetch with which a follower says that it has no room. See {@link FullFollowers}. */
+    static final int NO_ROOM = 0;
+
+    /** All clients and coordinators retry NOT_ENOUGH_REPLICAS, whereas some clients give up on KAFKA_STORAGE_ERROR. */
+    public static final class DiskFull extends NotEnoughReplicasException {
+        private static final long serialVersionUID = 1L;
+
+        DiskFull() {
+            super("The leader's disk is full. Writes resume when space is freed, or when a replica with room leads.");
+        }
+    }
+
+    private DiskReserve() {
+    }
+
+    public static boolean admitsWrite(UnifiedLog log, int bytes, AppendOrigin origin) {
+        DirectorySpace space = DirectorySpace.of(log.parentDir());
+        return space == null
+            || space.admits(InternalWrites.contains(log.topicPartition().topic(), origin) ? Use.INTERNAL : Use.CLIENT,
+                bytes);
+    }
+
+    /** @throws DiskFull if a follower, or a move between directories, has to fetch these bytes again later */
+    public static void checkCopy(UnifiedLog log, int bytes) {
+        DirectorySpace space = DirectorySpace.of(log.parentDir());
+        if (space != null && !space.admits(copyOf(log), bytes)) {
+            throw new DiskFull();
+        }
+    }
+
+    /** A follower without room still fetches, because it learns of deleted records only from its leader. */
+    public static int fetchSize(UnifiedLog log, int configured) {
+        DirectorySpace space = DirectorySpace.of(log.parentDir());
+        return space != null && space.state().stopped().contains(copyOf(log)) ? NO_ROOM : configured;
+    }
+
+    private static Use copyOf(UnifiedLog log) {
+        return InternalTopics.contains(log.topicPartition().topic()) ? Use.INTERNAL : Use.COPY;
+    }
+}
