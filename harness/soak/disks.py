@@ -8,10 +8,11 @@ from itertools import cycle
 
 from harness.cluster.disk_image import FileSystem, images
 from harness.cluster.kafka_cluster import KafkaCluster
+from harness.cluster.node import KafkaNode
 from harness.cluster.readiness import NodeFailed
 from harness.common.wait import pause
 from harness.faults.base import fault as recorded
-from harness.faults.file_system import mount_disks
+from harness.faults.file_system import disk_low, mount_disks
 from harness.faults.new_disk import replace_disk, wait_voters_missed
 from harness.faults.power import lose_unflushed, power_cut
 from harness.faults.process import heal
@@ -59,12 +60,25 @@ def cut_power_twice(place: FaultPlace, fault: ScheduledFault, target: str) -> No
         for node in nodes:
             node.start()
         pause(milliseconds(fault.much) / 1000)
-        if failed := [node for node in nodes if node.look()[1] is ProcessState.GONE]:
-            raise NodeFailed(failed[0])
+        _require_running(nodes)
         place.cluster.kill(names)
         place.run.event("fault", "power cut again", "point", {"nodes": names})
         for node in nodes:
             lose_unflushed(node)
+
+
+def run_low(place: FaultPlace, fault: ScheduledFault, target: str) -> None:
+    """Leaves little space under load. From level 3, raises NodeFailed if a broker exits. Raises RackspanError."""
+    reserves = float(fault.much.removesuffix("%")) / 100
+    with disk_low(place.cluster, target, reserves, events=place.run, name=fault.kind) as names:
+        pause(fault.seconds)
+        if place.cluster.formatted_level >= 3:
+            _require_running(place.cluster.select(names))
+
+
+def _require_running(nodes: Sequence[KafkaNode]) -> None:
+    if failed := [node for node in nodes if node.look()[1] is ProcessState.GONE]:
+        raise NodeFailed(failed[0])
 
 
 def lose_rack(place: FaultPlace, fault: ScheduledFault) -> None:

@@ -11,7 +11,7 @@ from typing import Any
 from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
 from harness.common.wait import Pending, pause, wait_for
 from harness.faults.disk import disk_full
-from harness.faults.file_system import disk_failed, disk_filled, disk_hung
+from harness.faults.file_system import disk_failed, disk_filled, disk_hung, disk_slowed
 from harness.faults.network import cut, delay, disconnected, slowed, staggered_cut
 from harness.faults.new_disk import disk_replaced
 from harness.faults.partitions import leaders_moved, replicas_moved
@@ -20,7 +20,7 @@ from harness.faults.process import nodes_down
 from harness.faults.rolling import rolling_restart
 from harness.faults.settings import changed
 from harness.recording.degrades import DEGRADE
-from harness.soak.disks import cut_power_twice, is_mounted, known_start_failure_repaired, lose_rack
+from harness.soak.disks import cut_power_twice, is_mounted, known_start_failure_repaired, lose_rack, run_low
 from harness.soak.leaders import wait_for_leaders
 from harness.soak.outage import outage
 from harness.soak.place import FaultPlace as FaultPlace
@@ -49,6 +49,8 @@ def _inject(place: FaultPlace, fault: ScheduledFault) -> None:
     match fault.what:
         case "power_cut_twice":
             cut_power_twice(place, fault, _target(place, fault))
+        case "disk_low":
+            run_low(place, fault, _target(place, fault))
         case "lose_rack":
             lose_rack(place, fault)
         case "cut_behind_pause":
@@ -78,6 +80,8 @@ def _made(place: FaultPlace, fault: ScheduledFault) -> AbstractContextManager[An
             return disk_replaced(cluster, _target(place, fault), events=run, name=name, controllers=True)
         case "disk_hang":
             return disk_hung(cluster, _target(place, fault), events=run, name=name)
+        case "disk_slow":
+            return disk_slowed(cluster, _target(place, fault), events=run, name=name)
         case "disk_error":
             return disk_failed(cluster, _target(place, fault), events=run, name=name)
         case "disk_full" if is_mounted(cluster):
@@ -112,6 +116,8 @@ def _target(place: FaultPlace, fault: ScheduledFault) -> str:
     """The target of a fault, as targets are written; a role is used once a node has it."""
     if fault.target:
         return f"rack:{fault.target}" if fault.whom == "rack" else fault.target
+    if fault.whom == "all":
+        return "brokers"
     role = "controller" if fault.whom == "controller" else f"leader:{place.topic}-0"
     wait_for(f"a node to be {role}", lambda: bool(place.cluster.select(role)), 60)
     return role

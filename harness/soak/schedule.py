@@ -45,6 +45,8 @@ What = Literal[
     "power_cut_twice",
     "lose_controller",
     "lose_rack",
+    "disk_slow",
+    "disk_low",
 ]
 Whom = Literal["node", "rack", "pair", "leader", "controller", "all", "outage", "recovery"]
 Loses = Literal["", "disk", "unflushed"]
@@ -112,6 +114,11 @@ _DISKS: dict[Kind, int] = {
     ("disk_hang", "leader"): 4,
     ("disk_hang", "node"): 4,
     ("disk_hang", "controller"): 2,
+    ("disk_hang", "all"): 4,
+    ("disk_slow", "leader"): 2,
+    ("disk_low", "leader"): 3,
+    ("disk_low", "node"): 3,
+    ("disk_low", "all"): 4,
     ("disk_error", "node"): 4,
     ("disk_error", "controller"): 2,
     ("power_cut_twice", "rack"): 4,
@@ -126,6 +133,8 @@ QUORUM = "--controllers 3"
 RACK_WITH_CONTROLLER = "--controllers 3 with one of them in a rack of brokers"
 _DISK_NEEDS: dict[What, str] = {
     "disk_hang": MOUNTED,
+    "disk_slow": MOUNTED,
+    "disk_low": MOUNTED,
     "disk_error": MOUNTED,
     "power_cut_twice": MOUNTED,
     "lose_controller": QUORUM,
@@ -134,6 +143,7 @@ _DISK_NEEDS: dict[What, str] = {
 
 _TAILS: tuple[Tail, ...] = ("none", "torn", "zeros")
 _LOSSES: tuple[Loses, ...] = ("disk", "disk", "unflushed")
+_RESERVES_LEFT = ("110%", "80%", "30%")  # The load fills the disk, clients are rejected, or copying stops too.
 _GAPS = ("0ms", "500ms", "3000ms")  # at once, before the controller fences a killed broker, and after that
 
 
@@ -143,7 +153,7 @@ class ScheduledFault:
 
     `target` is a rack or a node; "" is found when the time comes (the leader, the active controller). `other` is the
     second rack of a pair, the one that is paused while the target's power is cut, or the one whose power is cut before
-    a degrade to the target. `much` is a delay, a gap or a loss, with its unit.
+    a degrade to the target. `much` is a delay, a gap, a loss or the free share of a disk's reserve, with its unit.
 
     An outage kills the racks of `order` ("b,a,c"), `much` apart, and starts rack `other` first. Rack `target` loses
     what `loses` says. With `replicas_too`, min.insync.replicas changes together with min.insync.racks.
@@ -251,8 +261,10 @@ def _fault(rng: random.Random, kind: Kind, racks: Sequence[str], brokers: Sequen
     target = {"rack": rack, "pair": rack, "node": node, "leader": "", "controller": "", "all": ""}[whom]
     if what == "change_config" and default:
         target = "cluster"
-    if what == "disk_hang":  # on both sides of the 5 s after which a broker is fenced
+    if what in ("disk_hang", "disk_slow"):  # on both sides of the 5 s after which a broker is fenced
         return ScheduledFault(what, whom, target, 2 * seconds)
+    if what == "disk_low":
+        return ScheduledFault(what, whom, target, 2 * seconds, much=rng.choice(_RESERVES_LEFT))
     if what == "power_cut_twice":
         return ScheduledFault(what, whom, target, seconds, much=f"{rng.randrange(2000, 9000)}ms")
     if what == "lose_rack":
