@@ -2,153 +2,296 @@
 package io.rackspan.quorum;
 
 import org.apache.kafka.common.KafkaException;
-import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.config.AbstractConfig;
-import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.SimpleRecord;
-import org.apache.kafka.raft.Isolation;
-import org.apache.kafka.raft.LogOffsetMetadata;
-import org.apache.kafka.raft.MetadataLogConfig;
-import org.apache.kafka.raft.RaftLog;
-import org.apache.kafka.raft.internals.KafkaRaftLog;
+import org.apache.kafka.common.metadata.BrokerRegistrationChangeRecord;
+import org.apache.kafka.common.metadata.ConfigRecord;
+import org.apache.kafka.common.metadata.FenceBrokerRecord;
+import org.apache.kafka.common.metadata.NoOpRecord;
+import org.apache.kafka.common.metadata.PartitionChangeRecord;
+import org.apache.kafka.common.metadata.ProducerIdsRecord;
+import org.apache.kafka.common.metadata.RegisterBrokerRecord;
+import org.apache.kafka.common.metadata.RegisterControllerRecord;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.server.common.OffsetAndEpoch;
-import org.apache.kafka.server.util.MockTime;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
+import org.mockito.InOrder;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.zip.CRC32C;
 
+import static io.rackspan.quorum.GuardedLog.batch;
+import static io.rackspan.quorum.GuardedLog.topic;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.ArgumentMatchers.anyBoolean;
+import static org.mockito.Mockito.inOrder;
+import static org.mockito.Mockito.never;
+import static org.mockito.Mockito.verify;
 
-/** The guard around a real metadata log. At first the log has the epochs 1, 1, 3, 3, 3, and offset 3 is committed. */
+/** The guard of a broker. At first its log has changes of the epochs 1, 1, 3, 3, 3, and offset 3 is committed. */
 final class MetadataGuardTest {
+
+    private static final String BROKER = "broker";
+    private static final String CONTROLLER = "controller";
+    private static final String COMBINED = "broker,controller";
 
     @TempDir
     Path directory;
 
-    private RaftLog raw;
-    private RaftLog log;
-    private MetadataGuard guard;
+    private Path file;
+    private GuardedLog node;
 
     @BeforeEach
     void commitAndRestart() throws IOException {
-        open("cluster");
-        guard.setActive(true, 0);
-        append(1, 1, 3, 3, 3);
-        commit(4);
-        restart("cluster");
+        file = directory.resolve(CommitFile.NAME);
+        node = new GuardedLog(directory, BROKER);
+        node.guard.setActive(true, 0);
+        node.appendChanges(1, 1, 3, 3, 3);
+        node.commit(4);
+        restart(BROKER);
     }
 
     @AfterEach
     void close() {
-        guard.close();
-        raw.close();
+        node.close();
     }
 
-    private void restart(String clusterId) throws IOException {
+    private void restart(String roles) throws IOException {
         close();
-        open(clusterId);
+        node = new GuardedLog(directory, roles);
     }
 
-    private void open(String clusterId) throws IOException {
-        MockTime time = new MockTime();
-        raw = KafkaRaftLog.createLog(Topic.CLUSTER_METADATA_TOPIC_PARTITION, Uuid.METADATA_TOPIC_ID,
-            Files.createDirectories(directory.resolve("__cluster_metadata-0")).toFile(), time, time.scheduler,
-            new MetadataLogConfig(new AbstractConfig(MetadataLogConfig.CONFIG_DEF, Map.of(), false)), 1);
-        guard = new MetadataGuard(directory.toString(), clusterId, new MetadataGuard.Log(raw::startOffset,
-            raw::lastFetchedEpoch, raw::endOffsetForEpoch, offset -> raw.read(offset, Isolation.UNCOMMITTED, 1)));
-        log = guard.guarded(RaftLog.class, raw);
+    private static String assertStops(Executable step) {
+        String message = assertThrows(KafkaException.class, step).getMessage();
+        assertTrue(message.startsWith("The controller quorum has lost committed metadata"), message);
+        return message;
     }
 
-    private static MemoryRecords batch(long offset, int epoch, int value) {
-        return MemoryRecords.withRecords(offset, Compression.NONE, epoch,
-            new SimpleRecord(1, new byte[] {(byte) value}));
+    private void assertStored(long offset, int epoch) {
+        assertEquals(Optional.of(new OffsetAndEpoch(offset, epoch)), node.stored());
     }
 
-    private void append(int... epochs) {
-        for (int epoch : epochs) {
-            log.appendAsFollower(batch(log.endOffset().offset(), epoch, 0), epoch);
-        }
-    }
-
-    private void commit(long highWatermark) {
-        log.updateHighWatermark(new LogOffsetMetadata(highWatermark));
-    }
-
-    private void assertStops(Executable step) {
-        assertTrue(assertThrows(KafkaException.class, step).getMessage()
-            .contains(directory.resolve(CommitFile.NAME).toString()));
+    /** The line that release 4.3.1-3 writes, and expects at the start of the file. */
+    private static String lineOfBuild3(long offset, int epoch) {
+        String fields = offset + " " + epoch + " " + GuardedLog.CLUSTER;
+        CRC32C checksum = new CRC32C();
+        checksum.update(fields.getBytes(StandardCharsets.UTF_8));
+        return fields + " " + checksum.getValue() + "\n";
     }
 
     @Test
     void onlyUncommittedRecordsAreTruncated() {
-        assertStops(() -> log.truncateToEndOffset(new OffsetAndEpoch(3, 3)));
-        assertStops(() -> log.truncateToEndOffset(new OffsetAndEpoch(9, 2)));
-        assertEquals(5, log.endOffset().offset());
-        assertEquals(4, log.truncateToEndOffset(new OffsetAndEpoch(4, 3)));
+        assertStops(() -> node.log.truncateToEndOffset(new OffsetAndEpoch(3, 3)));
+        assertStops(() -> node.log.truncateToEndOffset(new OffsetAndEpoch(9, 2)));
+        assertEquals(5, node.end());
+        assertEquals(4, node.log.truncateToEndOffset(new OffsetAndEpoch(4, 3)));
+    }
+
+    @Test
+    void lostNoOpsElectionsAndRegistrationsStopNoNode() throws IOException {
+        node.append(3, new NoOpRecord());
+        node.appendLeaderChange(4);
+        node.append(4, new RegisterControllerRecord());
+        node.append(4, new RegisterBrokerRecord(), new BrokerRegistrationChangeRecord(), new FenceBrokerRecord());
+        node.commit(node.end());
+        assertStored(4, 3);
+        restart(BROKER);
+        assertEquals(5, node.log.truncateToEndOffset(new OffsetAndEpoch(5, 3)));
+    }
+
+    @Test
+    void lostChangeBetweenHarmlessRecordsStopsTheNode() throws IOException {
+        for (ApiMessage change : List.of(new PartitionChangeRecord().setIsr(List.of(1)), new ConfigRecord(),
+                new ProducerIdsRecord())) {
+            long before = node.end();
+            node.append(3, new FenceBrokerRecord(), change, new FenceBrokerRecord());
+            node.appendLeaderChange(3);
+            node.commit(node.end());
+            restart(BROKER);
+            assertStops(() -> node.log.truncateTo(before));
+        }
+    }
+
+    @Test
+    void changeBeforeALongIdlePeriodStaysGuarded() throws IOException {
+        for (int i = 0; i < MetadataChanges.MAX_BATCHES + 10; i++) {
+            node.append(3, new NoOpRecord());
+        }
+        node.commit(node.end());
+        restart(BROKER);
+        assertStops(() -> node.log.truncateTo(4));
+        node.log.truncateTo(20);
     }
 
     @Test
     void lostTailIsFetchedAgainEvenAfterAStaleLeader() {
-        raw.truncateTo(1);
-        append(1, 2, 2, 2);
-        commit(2);
-        log.truncateToEndOffset(new OffsetAndEpoch(2, 1));
-        append(3);
-        commit(3);
-        append(3, 4);
-        commit(5);
-        assertEquals(Optional.of(new OffsetAndEpoch(4, 4)), new CommitFile(directory, "cluster").read());
+        node.raw.truncateTo(1);
+        node.appendChanges(1, 2, 2, 2);
+        node.commit(2);
+        node.log.truncateToEndOffset(new OffsetAndEpoch(2, 1));
+        node.appendChanges(3);
+        node.commit(3);
+        node.appendChanges(3, 4);
+        node.commit(5);
+        assertStored(4, 4);
     }
 
     @Test
-    void lostTailIsNotReplacedByAnotherHistory() {
-        raw.truncateTo(2);
-        append(4);
-        assertStops(() -> commit(3));
-        raw.truncateTo(2);
-        append(2, 2);
-        assertStops(() -> commit(4));
+    void lostTailIsNotReplacedByAnotherHistory() throws IOException {
+        for (String roles : List.of(BROKER, COMBINED)) {
+            node.raw.truncateTo(2);
+            restart(roles);
+            node.appendChanges(4);
+            assertStops(() -> node.commit(3));
+            node.raw.truncateTo(2);
+            node.appendChanges(2, 2);
+            assertStops(() -> node.commit(4));
+        }
+    }
+
+    @Test
+    void controllerThatLacksTheChangeContinuesAndGuardsTheNewHistory() throws IOException {
+        node.raw.truncateTo(2);
+        restart(CONTROLLER);
+        node.appendLeaderChange(4);
+        node.commit(3);
+        assertStored(1, 1);
+    }
+
+    @Test
+    void onlyVoterThatLacksTheChangeContinues() throws IOException {
+        node.raw.truncateTo(2);
+        restart(COMBINED);
+        node.log.appendAsLeader(batch(2, 4, new NoOpRecord()), 4);
+        node.commit(3);
+        assertStored(1, 1);
+    }
+
+    @Test
+    void leaderOfSeveralVotersThatLacksTheChangeKeepsItsPartitions() throws IOException {
+        node.raw.truncateTo(2);
+        restart(COMBINED);
+        node.log.appendAsLeader(batch(2, 4, new NoOpRecord()), 4);
+        node.log.flush(false);
+        assertStops(() -> node.commit(3));
+    }
+
+    @Test
+    void onlyVoterFlushesBeforeItCommits() {
+        node.log.appendAsLeader(batch(5, 4, topic("new")), 4);
+        node.commit(6);
+        InOrder order = inOrder(node.raw);
+        order.verify(node.raw).flush(false);
+        order.verify(node.raw).updateHighWatermark(any());
+    }
+
+    @Test
+    void copiedFileThatIsNewerThanTheLogGuardsOnlyTheLog() throws IOException {
+        node.raw.truncateTo(3);
+        Files.move(Files.copy(file, directory.resolve("copy")), file, StandardCopyOption.REPLACE_EXISTING);
+        restart(BROKER);
+        assertStops(() -> node.log.truncateTo(2));
+        node.appendLeaderChange(4);
+        node.commit(4);
+        assertStored(2, 3);
+    }
+
+    @Test
+    void noOpThatBuild3StoredAfterARollbackIsReplacedByTheLastChange() throws IOException {
+        assertTrue(Files.readString(file).startsWith(lineOfBuild3(3, 3)));
+        node.append(3, new NoOpRecord());
+        node.appendChanges(3);
+        Files.writeString(file, lineOfBuild3(5, 3), StandardOpenOption.WRITE);
+        restart(BROKER);
+        assertStops(() -> node.log.truncateTo(4));
+        node.log.truncateTo(5);
+    }
+
+    @Test
+    void fileOfBuild3ThatIsAnEpochAheadOfTheLogStopsNoNode() throws IOException {
+        Files.writeString(file, lineOfBuild3(9, 4));
+        restart(BROKER);
+        node.appendLeaderChange(5);
+        node.commit(6);
+        assertStored(4, 3);
+    }
+
+    @Test
+    void snapshotOfAnotherHistoryIsNotFetched() {
+        assertStops(() -> node.log.createNewSnapshotUnchecked(new OffsetAndEpoch(3, 4)));
+        assertStops(() -> node.log.createNewSnapshotUnchecked(new OffsetAndEpoch(9, 2)));
+        node.log.createNewSnapshotUnchecked(new OffsetAndEpoch(4, 3)).orElseThrow().close();
+    }
+
+    @Test
+    void changeInsideASnapshotStaysGuarded() throws IOException {
+        try (var snapshot = node.log.createNewSnapshotUnchecked(new OffsetAndEpoch(50, 5)).orElseThrow()) {
+            snapshot.freeze();
+        }
+        assertTrue(node.log.truncateToLatestSnapshot());
+        node.commit(50);
+        node.append(5, new NoOpRecord());
+        node.commit(51);
+        restart(BROKER);
+        assertStops(() -> node.log.truncateTo(3));
+        node.log.truncateTo(50);
     }
 
     @Test
     void anotherRecordWithTheSameOffsetAndEpochIsNoticed() {
-        assertTrue(guard.compare(new PartitionData().setHighWatermark(9).setRecords(batch(3, 3, 0))));
-        assertFalse(guard.compare(new PartitionData().setHighWatermark(-1).setRecords(batch(3, 3, 1))));
-        assertStops(() -> guard.compare(new PartitionData().setHighWatermark(9).setRecords(batch(3, 3, 1))));
+        PartitionData other = new PartitionData().setRecords(batch(3, 3, topic("other")));
+        assertTrue(node.guard.compare(new PartitionData().setHighWatermark(9)
+            .setRecords(batch(3, 3, topic("orders")))));
+        assertFalse(node.guard.compare(other.setHighWatermark(-1)));
+        assertStops(() -> node.guard.compare(other.setHighWatermark(9)));
+    }
+
+    @Test
+    void onlyABrokerIsToldHowToGiveUpItsMetadataLog() throws IOException {
+        String metadataLog = directory.resolve("__cluster_metadata-0").toString();
+        assertTrue(assertStops(() -> node.log.truncateTo(1)).contains("move " + file + " and " + metadataLog));
+        for (String roles : List.of(CONTROLLER, COMBINED)) {
+            restart(roles);
+            String message = assertStops(() -> node.log.truncateTo(1));
+            assertTrue(message.endsWith("keep " + metadataLog + "."), message);
+            assertFalse(message.matches(".*(delete|move).*"), message);
+        }
     }
 
     @Test
     void levelZeroIsNotGuarded() throws IOException {
-        guard.setActive(false, 3);
-        restart("cluster");
-        assertEquals(2, log.truncateToEndOffset(new OffsetAndEpoch(2, 1)));
+        node.guard.setActive(false, 3);
+        restart(COMBINED);
+        assertEquals(2, node.log.truncateToEndOffset(new OffsetAndEpoch(2, 1)));
+        node.log.appendAsLeader(batch(2, 4, topic("new")), 4);
+        node.commit(3);
+        verify(node.raw, never()).flush(anyBoolean());
+        assertFalse(Files.exists(file));
     }
 
     @Test
     void damagedFileAndFileOfAnotherClusterAreIgnored() throws IOException {
         assertEquals(Optional.empty(), new CommitFile(directory, "other").read());
-        Path file = directory.resolve(CommitFile.NAME);
         for (String damaged : List.of("9" + Files.readString(file), "", "3", "\0\0\0")) {
             Files.writeString(file, damaged);
-            assertEquals(Optional.empty(), new CommitFile(directory, "cluster").read());
+            assertEquals(Optional.empty(), node.stored());
         }
     }
 
@@ -160,19 +303,19 @@ final class MetadataGuardTest {
         int committed = 4;
         for (int epoch = 4; epoch < 60; epoch += 1 + random.nextInt(2)) {
             int kept = committed + random.nextInt(epochs.size() - committed + 1);
-            log.truncateTo(kept);
+            node.log.truncateTo(kept);
             epochs.subList(kept, epochs.size()).clear();
             epochs.addAll(List.of(epoch, epoch, epoch));
             committed += random.nextInt(epochs.size() - committed + 1);
             if (random.nextInt(3) == 0) {
-                restart("cluster");
-                raw.truncateTo(random.nextInt(kept));
+                restart(BROKER);
+                node.raw.truncateTo(random.nextInt(kept));
             }
-            for (int offset = (int) log.endOffset().offset(); offset < epochs.size(); offset++) {
-                append(epochs.get(offset));
-                commit(Math.min(committed, offset + 1));
+            for (int offset = (int) node.end(); offset < epochs.size(); offset++) {
+                node.append(epochs.get(offset), offset % 3 == 0 ? topic("orders") : new NoOpRecord());
+                node.commit(Math.min(committed, offset + 1));
             }
-            OffsetAndEpoch stored = new CommitFile(directory, "cluster").read().orElseThrow();
+            OffsetAndEpoch stored = node.stored().orElseThrow();
             assertTrue(stored.offset() < committed);
             assertEquals(epochs.get((int) stored.offset()), stored.epoch());
         }

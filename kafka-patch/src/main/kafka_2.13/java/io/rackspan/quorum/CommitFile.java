@@ -16,8 +16,11 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * Stores the offset and epoch of the last metadata record that a node knows to be committed. The file is overwritten in
- * place and not flushed: an older value is still true, and a damaged one is ignored. Not thread-safe.
+ * Stores the offset and epoch of the last committed record that changed the metadata. The file is overwritten in place
+ * and not flushed: an older value is still true, and a damaged one is ignored. Not thread-safe.
+ *
+ * <p>Release 4.3.1-3 reads and overwrites only the first line, and names any committed record there. The second line is
+ * a seal: a checksum of the first line and the file's inode. It is void after such a write, and in a copy of the file.
  */
 final class CommitFile implements AutoCloseable {
 
@@ -28,6 +31,7 @@ final class CommitFile implements AutoCloseable {
     private final Path path;
     private final String clusterId;
     private RandomAccessFile file;
+    private String inode;
     private boolean hasWarned;
 
     CommitFile(Path directory, String clusterId) {
@@ -51,13 +55,23 @@ final class CommitFile implements AutoCloseable {
         }
     }
 
+    /** True if this release stored that record in this very file. */
+    boolean isSealed(OffsetAndEpoch committed) {
+        try {
+            return Files.readString(path).startsWith(sealed(committed, readInode()));
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     void write(OffsetAndEpoch committed) {
         try {
             if (file == null) {
                 file = new RandomAccessFile(path.toFile(), "rw");
+                inode = readInode();
             }
             file.seek(0);
-            file.write(line(committed).getBytes(StandardCharsets.UTF_8));
+            file.write(sealed(committed, inode).getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             warn(e);
         }
@@ -74,9 +88,26 @@ final class CommitFile implements AutoCloseable {
 
     private String line(OffsetAndEpoch committed) {
         String fields = committed.offset() + " " + committed.epoch() + " " + clusterId;
+        return fields + " " + checksum(fields) + "\n";
+    }
+
+    private String sealed(OffsetAndEpoch committed, String fileId) {
+        return line(committed) + checksum(line(committed) + fileId) + "\n";
+    }
+
+    /** The device is left out, because a reboot can change its number. */
+    private String readInode() throws IOException {
+        try {
+            return Files.getAttribute(path, "unix:ino").toString();
+        } catch (UnsupportedOperationException e) {
+            return "";
+        }
+    }
+
+    private static long checksum(String text) {
         CRC32C checksum = new CRC32C();
-        checksum.update(fields.getBytes(StandardCharsets.UTF_8));
-        return fields + " " + checksum.getValue() + "\n";
+        checksum.update(text.getBytes(StandardCharsets.UTF_8));
+        return checksum.getValue();
     }
 
     private void warn(IOException e) {

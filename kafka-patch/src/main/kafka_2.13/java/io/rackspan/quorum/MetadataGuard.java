@@ -4,6 +4,7 @@ package io.rackspan.quorum;
 import kafka.server.KafkaConfig;
 
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchResponse;
@@ -13,6 +14,7 @@ import org.apache.kafka.image.loader.LoaderManifest;
 import org.apache.kafka.image.publisher.MetadataPublisher;
 import org.apache.kafka.raft.LogFetchInfo;
 import org.apache.kafka.raft.LogOffsetMetadata;
+import org.apache.kafka.server.ProcessRole;
 import org.apache.kafka.server.common.OffsetAndEpoch;
 
 import io.rackspan.common.RackspanVersion;
@@ -23,24 +25,30 @@ import org.slf4j.LoggerFactory;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.EnumSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 
+import scala.jdk.javaapi.CollectionConverters;
+
 /**
- * Stops a node whose quorum has lost committed metadata, before the node applies the other history and truncates or
- * deletes logs. Raft never replaces a committed record, and only a replacement stops the node. A controller that is
- * merely behind does not. Active from level 1.
+ * Stops a node whose quorum has lost a committed {@linkplain MetadataChanges change}, before the node applies the other
+ * history and truncates or deletes logs. Raft never replaces a committed record, and only a replacement stops the node.
+ * A controller that is merely behind does not. A node that keeps nothing by stopping only warns. Active from level 1.
  */
 public final class MetadataGuard implements MetadataPublisher {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetadataGuard.class);
+    private static final String PROCEDURE = "'Recover from lost metadata' in docs/operations/replace.md";
 
     /** The queries of the local metadata log, whose type differs between Kafka versions. */
     public record Log(LongSupplier startOffset, IntSupplier lastEpoch, IntFunction<OffsetAndEpoch> endOfEpoch,
@@ -50,8 +58,16 @@ public final class MetadataGuard implements MetadataPublisher {
     private final String clusterId;
     private final CommitFile file;
 
-    /** The last record that is known to be committed, or null. */
+    private Set<ProcessRole> roles = EnumSet.allOf(ProcessRole.class);
+
+    /** The last change that is known to be committed, or null. */
     private OffsetAndEpoch committed;
+
+    /** The offset at which the next search for changes ends. */
+    private long searchedEnd;
+
+    /** Only the Raft thread uses it. */
+    private boolean hasUnflushedAppend;
     private volatile boolean isActive;
 
     public MetadataGuard(String metadataLogDir, String clusterId, Log log) {
@@ -60,6 +76,31 @@ public final class MetadataGuard implements MetadataPublisher {
         file = new CommitFile(Path.of(metadataLogDir), clusterId);
         committed = file.read().orElse(null);
         isActive = committed != null;
+        if (isActive && !file.isSealed(committed)) {
+            if (!hasCommittedChange()) {
+                LOG.warn("{} is newer than the metadata log, as in a copy of a running node. This node cannot check "
+                    + "that the controllers have the records in between.", file.path());
+            }
+            remember(lastChangeInLog());
+        }
+        searchedEnd = committed == null ? 0 : committed.offset() + 1;
+    }
+
+    /**
+     * An unsealed file may name a no-op, or may have been copied later than the log. It still shows that the log is
+     * committed up to that record, as far as the log has the record's epoch.
+     */
+    private Optional<OffsetAndEpoch> lastChangeInLog() {
+        OffsetAndEpoch end = log.endOfEpoch.apply(committed.epoch());
+        return end.epoch() != committed.epoch() ? Optional.empty()
+            : MetadataChanges.last(log, 0, Math.min(end.offset(), committed.offset() + 1));
+    }
+
+    private void remember(Optional<OffsetAndEpoch> change) {
+        committed = change.orElse(null);
+        if (isActive) {
+            change.ifPresentOrElse(file::write, file::delete);
+        }
     }
 
     /** The log for the Raft client, whose thread halts the process on an exception. The Raft module is not patched. */
@@ -70,67 +111,107 @@ public final class MetadataGuard implements MetadataPublisher {
                     return InvocationHandler.invokeDefault(proxy, method, args); // Calls truncateTo.
                 }
                 case "truncateTo" -> beforeTruncation((Long) args[0]);
-                case "updateHighWatermark" -> beforeCommit(((LogOffsetMetadata) args[0]).offset());
+                case "createNewSnapshotUnchecked" -> beforeSnapshotFetch((OffsetAndEpoch) args[0]);
+                case "appendAsLeader" -> hasUnflushedAppend = true;
+                case "flush" -> hasUnflushedAppend = false;
+                case "updateHighWatermark" -> {
+                    // Kafka's leader counts its own copy before it flushes. That commits a record only if it is the
+                    // only voter, whose reset would then take back what the brokers have already applied.
+                    boolean isOnlyVoter = hasUnflushedAppend;
+                    if (isOnlyVoter && isActive) {
+                        invoke(type.getMethod("flush", boolean.class), raftLog, false);
+                    }
+                    beforeCommit(((LogOffsetMetadata) args[0]).offset(), isOnlyVoter);
+                }
                 default -> { }
             }
-            try {
-                return method.invoke(raftLog, args);
-            } catch (InvocationTargetException e) {
-                throw e.getCause();
-            }
+            return invoke(method, raftLog, args);
         }));
     }
 
+    private static Object invoke(Method method, Object target, Object... args) throws Throwable {
+        try {
+            return method.invoke(target, args);
+        } catch (InvocationTargetException e) {
+            throw e.getCause();
+        }
+    }
+
     private synchronized void beforeTruncation(long offset) {
-        if (isComparable() && offset <= committed.offset() && hasCommittedRecord()) {
+        if (isGuarding() && offset <= committed.offset() && hasCommittedChange()) {
             throw wentBack("the active controller's log differs from offset " + offset);
         }
     }
 
-    private synchronized void beforeCommit(long highWatermark) {
-        // A broker's own log can lack the record after a power cut. The record has to arrive again.
-        if (isComparable() && !hasCommittedRecord()
-                && highWatermark > Math.min(committed.offset(), log.endOfEpoch.apply(committed.epoch()).offset())) {
-            throw wentBack("the controllers have committed other records in its place");
+    /** The snapshot would replace the whole log. Epochs only grow along a log, so its end can contradict the record. */
+    private synchronized void beforeSnapshotFetch(OffsetAndEpoch end) {
+        if (isGuarding() && hasCommittedChange()
+                && (end.offset() > committed.offset() ? end.epoch() < committed.epoch()
+                    : end.epoch() > committed.epoch())) {
+            throw wentBack("the active controller's snapshot ends at offset " + end.offset() + " in epoch "
+                + end.epoch());
         }
-        int epoch = log.lastEpoch.getAsInt();
-        boolean isInLastEpoch = epoch > 0 && log.endOfEpoch.apply(epoch - 1).offset() < highWatermark;
-        if (isInLastEpoch && (committed == null || highWatermark - 1 > committed.offset())) {
-            committed = new OffsetAndEpoch(highWatermark - 1, epoch);
-            if (isActive) {
-                file.write(committed);
+    }
+
+    private synchronized void beforeCommit(long highWatermark, boolean isOnlyVoter) {
+        // A broker's own log can lack the record after a power cut. The record has to arrive again.
+        if (isGuarding() && !hasCommittedChange()
+                && highWatermark > Math.min(committed.offset(), log.endOfEpoch.apply(committed.epoch()).offset())) {
+            // A controller has no partitions to keep, and an only voter has no better history to wait for.
+            if (roles.contains(ProcessRole.BrokerRole) && !isOnlyVoter) {
+                throw wentBack("the controllers have committed other records in its place");
+            }
+            LOG.warn("The metadata log has lost the change that was committed at offset {} of epoch {}. This node "
+                + "continues without it. If a broker stops for this reason, follow {}.", committed.offset(),
+                committed.epoch(), PROCEDURE);
+            remember(Optional.empty());
+            searchedEnd = 0;
+        }
+        if (highWatermark > searchedEnd) {
+            Optional<OffsetAndEpoch> change = MetadataChanges.last(log, searchedEnd, highWatermark);
+            searchedEnd = highWatermark;
+            if (change.isPresent()) {
+                remember(change);
             }
         }
     }
 
-    /** A snapshot does not tell which records it has replaced. */
-    private boolean isComparable() {
-        return isActive && committed != null && log.startOffset.getAsLong() <= committed.offset();
+    private boolean isGuarding() {
+        return isActive && committed != null;
+    }
+
+    /** A snapshot does not tell which records it has replaced, so it counts as having the change. */
+    private boolean hasCommittedChange() {
+        return log.startOffset.getAsLong() > committed.offset() || hasCommittedRecord();
     }
 
     private boolean hasCommittedRecord() {
         OffsetAndEpoch end = log.endOfEpoch.apply(committed.epoch());
-        return end.epoch() == committed.epoch() && end.offset() > committed.offset();
+        return log.startOffset.getAsLong() <= committed.offset() && end.epoch() == committed.epoch()
+            && end.offset() > committed.offset();
     }
 
     /**
      * Compares the committed record with the active controller's, if there is one now. Raft compares only offsets and
-     * epochs, and a quorum that has lost metadata uses the same epochs again. Call it before the Raft client starts.
+     * epochs, and a quorum that has lost metadata uses the same epochs again. Call it before the Raft client starts,
+     * because it also tells the guard the node's roles.
      */
     public synchronized void compareWithQuorum(KafkaConfig config, Collection<InetSocketAddress> controllers) {
-        if (!isComparable() || !hasCommittedRecord()) {
+        roles = CollectionConverters.asJava(config.processRoles());
+        if (!isGuarding() || !hasCommittedRecord()) {
             return;
         }
         try (ControllerProbe probe = new ControllerProbe(config, clusterId)) {
             for (InetSocketAddress controller : controllers) {
                 try {
                     int epoch = probe.leader(controller).leaderEpoch();
+                    if (epoch > 0 && epoch < log.lastEpoch.getAsInt()) {
+                        LOG.warn("Controller {} is in epoch {}, but this node has seen epoch {}. That controller may "
+                            + "only be behind. If this node cannot join although the quorum has a leader, follow {}.",
+                            controller, epoch, log.lastEpoch.getAsInt(), PROCEDURE);
+                    }
                     if (epoch >= committed.epoch() && compare(probe.fetch(controller, epoch, committed))) {
                         return;
-                    } else if (epoch > 0 && epoch < committed.epoch()) {
-                        LOG.warn("Controller {} is in epoch {}, but this node has seen epoch {}. If this node fails to "
-                            + "start, the controllers may have lost metadata. {}", controller, epoch, committed.epoch(),
-                            instructions());
                     }
                 } catch (IOException e) {
                     LOG.debug("Cannot compare the metadata log with controller {}.", controller, e);
@@ -154,15 +235,21 @@ public final class MetadataGuard implements MetadataPublisher {
     }
 
     private KafkaException wentBack(String observed) {
-        return new KafkaException("The controller quorum has lost committed metadata. This node saw offset "
-            + committed.offset() + " of epoch " + committed.epoch() + " committed, but " + observed
-            + ". The node stops to keep its logs. " + instructions());
+        return new KafkaException("The controller quorum has lost committed metadata. This node saw a change committed "
+            + "at offset " + committed.offset() + " of epoch " + committed.epoch() + ", but " + observed
+            + ". The node stops to keep its logs. " + advice());
     }
 
-    private String instructions() {
-        return "Copy this node's log directories, which may hold the only copy of acknowledged records. Then follow "
-            + "'Recover from lost metadata' in docs/operations/replace.md. To give up those records and rejoin, delete "
-            + file.path() + " and the directory __cluster_metadata-0 next to it.";
+    private String advice() {
+        Path metadataLog = file.path().resolveSibling(Topic.CLUSTER_METADATA_TOPIC_PARTITION.toString());
+        String keep = "Back up its directories, which may hold the only copy of the metadata and of acknowledged "
+            + "records. Then follow " + PROCEDURE + ".";
+        if (roles.contains(ProcessRole.ControllerRole)) {
+            return keep + " This node is a controller, so keep " + metadataLog + ".";
+        }
+        return keep + " To accept the loss instead, move " + file.path() + " and " + metadataLog + " out of the log "
+            + "directories and start this broker. It then gives up the partitions that the controllers do not assign "
+            + "to it, and the records that the leaders of the others lack.";
     }
 
     @Override
