@@ -235,6 +235,18 @@ final class RackspanLevelTest {
         }
     }
 
+    @Test
+    void aDegradeKeepsOutABrokerWithoutARackOnlyIfTheTopicRequiresRacks() throws Exception {
+        try (ControllerFixture controller = controller(Map.of(), 1)) {
+            controller.createTopic(List.of(1, 3, 2, 4), Map.of("min.insync.replicas", "2", RACKS, "2"));
+            controller.alter(TOPIC, RACKS + ".degrade", "to=1,for=1h,reason=outage");
+            assertThrows(ExecutionException.class, () -> controller.start(5, null, false));
+            controller.alter(TOPIC, RACKS, "1");
+            controller.alter(TOPIC, RACKS + ".degrade", "to=1,replicas=1,for=1h,reason=outage");
+            controller.start(5, null, false);
+        }
+    }
+
     /** No metadata was published to any cache. */
     @Test
     void racksCannotBeRequiredOnceABrokerWithoutOneIsRegistered() throws Exception {

@@ -17,12 +17,12 @@ import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 
-import io.rackspan.common.Degrade;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.BrokerRacks;
 import io.rackspan.metadata.InternalTopics;
 import io.rackspan.metadata.LevelObstacles;
 import io.rackspan.metadata.LevelSettings;
+import io.rackspan.metadata.RackRules;
 import io.rackspan.metadata.UnversionedCluster;
 import io.rackspan.protocol.Racks;
 
@@ -185,7 +185,7 @@ final class RackspanLevel {
         SortedSet<String> requiring = new TreeSet<>();
         configs.allConfigs().forEach((resource, settings) -> {
             // A degraded topic requires its racks again when the degrade ends, which nothing can refuse
-            if (LevelSettings.needsLevel(RACKS, settings.get(RACKS)) || settings.containsKey(Degrade.NAME))
+            if (LevelSettings.needsLevel(RACKS, settings.get(RACKS)) || RackRules.declaredRacks(settings, Map.of()) > 1)
                 requiring.add(LevelSettings.words(resource));
         });
         if (requiring.isEmpty())
