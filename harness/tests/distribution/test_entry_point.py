@@ -116,6 +116,18 @@ def test_data_of_another_cluster_is_refused_and_its_own_needs_no_id(container: C
     )
 
 
+def test_a_failed_disk_stops_only_a_new_node_or_its_metadata_log(container: Container, tmp_path: Path) -> None:
+    (tmp_path / "file").touch()
+    good, failed = container["DATA"], tmp_path / "file" / "disk"  # Not even root can create this folder.
+    assert container.start(CLUSTER_ID=ID, **SEVERAL, KAFKA_LOG_DIRS=f"{good},{failed}").returncode == 1
+    good.mkdir(exist_ok=True)
+    (good / "meta.properties").write_text(f"version=1\ncluster.id={ID}\nnode.id=1\n")
+    done = container.start(**SEVERAL, KAFKA_LOG_DIRS=f"{good},{failed}")
+    assert done.returncode == 0 and done.stderr.startswith(f"warning: cannot write to {failed} "), done.stderr
+    refused = container.start(**SEVERAL, KAFKA_LOG_DIRS=f"{failed},{good}")
+    assert refused.returncode == 1 and refused.stderr.startswith(f"error: cannot write to {failed} ")
+
+
 def test_settings_that_kafka_refuses_are_reported(container: Container) -> None:
     refused = container.start(CLUSTER_ID=ID, **SEVERAL | {"KAFKA_NODE_ID": "9"})
     assert refused.returncode == 1 and refused.stderr.startswith("error: cannot prepare this node: ")

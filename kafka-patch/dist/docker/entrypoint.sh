@@ -54,7 +54,7 @@ set_root_level() {
 
 # use_dynamic_quorum: derives the settings of the quorum from the list in `controllers`.
 use_dynamic_quorum() {
-  local entry='[0-9]+@[^,@]+:[0-9]+' metadata
+  local entry='[0-9]+@[^,@]+:[0-9]+'
   [[ $controllers =~ ^$entry(,$entry)*$ ]] ||
     refuse 2 "RACKSPAN_CONTROLLERS is '$controllers'. List all controllers as ID@HOST:PORT, separated by commas."
   [ -z "$(value controller.quorum.voters)$(value controller.quorum.bootstrap.servers)" ] ||
@@ -65,8 +65,7 @@ use_dynamic_quorum() {
     [[ ,$controllers == *",$(value node.id)@"* ]] ||
       refuse 2 "RACKSPAN_CONTROLLERS is '$controllers', which lacks this controller's node.id '$(value node.id)'. Add it on all nodes."
     if [ -z "$(value controller.quorum.auto.join.enable)" ]; then export KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE=true; fi
-    metadata=$(value metadata.log.dir)
-    has_metadata "${metadata:-${folders[0]// /}}" || return 0
+    has_metadata "$metadata" || return 0
   fi
   # The data may be that of a static quorum. Kafka ignores this setting when the metadata log names the voters.
   export KAFKA_CONTROLLER_QUORUM_VOTERS=$controllers
@@ -145,13 +144,23 @@ if [ -z "$(value log.dirs)$(value log.dir)" ]; then export KAFKA_LOG_DIRS=$data;
 
 folders=$(value log.dirs)
 IFS=, read -r -a folders <<< "${folders:-$(value log.dir)},$(value metadata.log.dir)"
+metadata=$(value metadata.log.dir)
+metadata=${metadata:-${folders[0]// /}}
 known=''
+writable=()
 for folder in "${folders[@]}"; do
   folder=${folder// /}
   if [ -z "$folder" ]; then continue; fi
   if ! mkdir -p "$folder" 2> /dev/null || [ ! -w "$folder" ]; then
-    refuse 1 "cannot write to $folder as user $(id -u), groups $(id -G). Give the folder or volume to that user (chown; in Kubernetes fsGroup)."
+    denied="cannot write to $folder as user $(id -u), groups $(id -G)."
+    # Kafka starts a formatted node without a failed disk, unless that disk holds the metadata log.
+    if [ "$folder" != "$metadata" ] && [ -f "$metadata/meta.properties" ]; then
+      echo "warning: $denied Check its disk and its owner. Its replicas stay offline." >&2
+      continue
+    fi
+    refuse 1 "$denied Give the folder or volume to that user (chown; in Kubernetes fsGroup)."
   fi
+  writable+=("$folder")
   if [ -f "$folder/meta.properties" ]; then known=$(sed -n 's/^cluster\.id=//p' "$folder/meta.properties" | tr -d '\\'); fi
 done
 
@@ -193,7 +202,7 @@ if ! output=$(KAFKA_OPTS='' run_class kafka.docker.KafkaDockerWrapper setup \
 fi
 if [ -n "$output" ]; then echo "$output"; fi
 # Kafka's formatter does not flush bootstrap.checkpoint, and a node cannot start once a power cut has emptied it.
-for folder in "${folders[@]// /}"; do
+for folder in "${writable[@]}"; do
   if [ -f "$folder/bootstrap.checkpoint" ]; then sync "$folder/bootstrap.checkpoint" "$folder"; fi
 done
 if [ -n "${KAFKA_LOG4J_ROOT_LOGLEVEL:-}" ]; then set_root_level "$settings/log4j2.yaml" "$KAFKA_LOG4J_ROOT_LOGLEVEL"; fi
