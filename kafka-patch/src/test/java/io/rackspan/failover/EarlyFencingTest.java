@@ -86,7 +86,7 @@ final class EarlyFencingTest {
 
     @Test
     void anUnconfirmedSuspectLeadsIfNoOtherReplicaCan() {
-        cluster = new TimedCluster("aabc", List.of(List.of(1, 2, 3), List.of(2, 3, 4)));
+        cluster = new TimedCluster("aabc", List.of(List.of(1, 2, 3), List.of(2, 3, 4), List.of(3, 4, 1)));
         cluster.alterIsr(0, List.of(1, 2), null);
         cluster.alterIsr(0, List.of(1, 2, 3), Electable.of(List.of(1, 2)));
         cluster.cut(List.of(2), List.of(CONTROLLER));
@@ -255,6 +255,7 @@ final class EarlyFencingTest {
             cluster.takeOver(settings);
         } else {
             cluster.start(node, settings);
+            cluster.alterIsr(0, List.of(1, 2, 3), null);
         }
         cluster.run(5000);
     }

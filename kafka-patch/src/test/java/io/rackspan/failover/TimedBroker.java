@@ -7,13 +7,13 @@ import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
-import org.apache.kafka.metadata.BrokerState;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 import io.rackspan.common.FailoverSettings;
 import io.rackspan.contact.ContactReporter;
 import io.rackspan.contact.PeerContacts;
+import io.rackspan.contact.SteppedTimer;
 import io.rackspan.metadata.RackRules;
 
 import java.util.HashMap;
@@ -30,6 +30,7 @@ final class TimedBroker implements AutoCloseable {
     final int id;
     final long epoch;
     final PeerContacts contacts;
+    final SteppedTimer timer;
     /** False while the process is paused or dead. */
     boolean runs = true;
     /** False while the broker answers no fetch, although it sends heartbeats and fetches. */
@@ -48,9 +49,8 @@ final class TimedBroker implements AutoCloseable {
         this.epoch = epoch;
         this.time = time;
         this.contacts = new PeerContacts(time);
-        // The cluster sends the heartbeats by its own clock, so the reporter's timer has nothing to do.
-        this.reporter = new ContactReporter(id, () -> settings, FETCH_WAIT_MS, contacts, () -> BrokerState.RUNNING,
-            () -> { }, time);
+        this.timer = new SteppedTimer(time);
+        this.reporter = timer.reporter(id, settings, FETCH_WAIT_MS, contacts);
     }
 
     static Uuid directory(int id) {

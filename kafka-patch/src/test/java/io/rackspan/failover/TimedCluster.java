@@ -125,6 +125,11 @@ final class TimedCluster implements AutoCloseable {
         }));
     }
 
+    void join(List<Integer> one, List<Integer> other) {
+        cuts.removeIf(cut -> one.contains(cut.get(0)) && other.contains(cut.get(1))
+            || one.contains(cut.get(1)) && other.contains(cut.get(0)));
+    }
+
     void heal() {
         cuts.clear();
         controllerRuns = true;
@@ -163,6 +168,7 @@ final class TimedCluster implements AutoCloseable {
         if (isConnected) {
             broker.read(log);
         }
+        broker.timer.step();
         broker.fetch(this);
     }
 

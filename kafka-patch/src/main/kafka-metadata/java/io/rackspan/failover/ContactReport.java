@@ -26,7 +26,13 @@ public record ContactReport(FailoverSettings settings, List<Contact> contacts) {
      * @param silentMs     the time since a fetch request or response last arrived from that broker
      * @param unansweredMs how long the reporter's own fetches to it have had no response; 0 if there are none
      */
-    public record Contact(int broker, long brokerEpoch, int silentMs, int unansweredMs) { }
+    public record Contact(int broker, long brokerEpoch, int silentMs, int unansweredMs) {
+
+        /** The same times without a broker epoch, so that they count against no incarnation of the broker. */
+        public Contact excused() {
+            return new Contact(broker, -1, silentMs, unansweredMs);
+        }
+    }
 
     public static ContactReport in(BrokerHeartbeatRequestData heartbeat) {
         return FIELD.read(heartbeat, NONE, in -> new ContactReport(

@@ -67,6 +67,7 @@ public final class Isolation {
         }
         boolean wasCut = lastSeenMs.containsKey(new Cut(other, successor))
             || lastSeenMs.containsKey(new Cut(successor, other));
-        return view.hears(successor, other) || !wasCut && !view.rack(other).equals(view.rack(leader));
+        return view.hears(successor, other)
+            || !wasCut && !view.misses(successor, other) && !view.rack(other).equals(view.rack(leader));
     }
 }

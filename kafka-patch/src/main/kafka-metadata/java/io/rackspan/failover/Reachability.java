@@ -6,6 +6,7 @@ import io.rackspan.failover.ContactReport.Contact;
 
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Who hears whom at one moment, among the brokers that are not fenced.
@@ -24,9 +25,11 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
     /**
      * @param silentMs the time since its last heartbeat
      * @param steadyMs how long its heartbeats had arrived without a gap until then
+     * @param gapMs    the length of the gap before that; 0 if this controller has seen none
      * @param contacts the report in that heartbeat, by broker
      */
-    public record Broker(long epoch, String rack, long silentMs, long steadyMs, Map<Integer, Contact> contacts) { }
+    public record Broker(long epoch, String rack, long silentMs, long steadyMs, long gapMs,
+                         Map<Integer, Contact> contacts) { }
 
     public String rack(int broker) {
         return brokers.get(broker).rack;
@@ -52,7 +55,32 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
         List<Integer> witnesses = heard().stream().filter(broker -> contact(broker, suspect) != null).toList();
         return brokers.get(suspect).silentMs >= settings.timeoutMs() && !witnesses.isEmpty()
             && witnesses.stream().allMatch(witness -> silentMs(witness, suspect) >= settings.timeoutMs())
-            && (!witnesses.stream().allMatch(witness -> wasCutBefore(witness, suspect)) || isRackSilent(rack(suspect)));
+            && (!witnesses.stream().allMatch(witness -> wasCutBefore(witness, suspect)) || isRackSilent(rack(suspect)))
+            && isFaultConfined(witnesses, suspect);
+    }
+
+    /**
+     * False if the silence may be part of a fault of the whole network. A witness disproves that by hearing another
+     * broker. Witnesses that exchange fetches only with suspects are judged by their heartbeats.
+     */
+    private boolean isFaultConfined(List<Integer> witnesses, int suspect) {
+        if (witnesses.stream().anyMatch(witness -> heardPartners(witness).anyMatch(other -> hears(witness, other)))) {
+            return true;
+        }
+        return witnesses.stream()
+            .allMatch(witness -> heardPartners(witness).findAny().isEmpty() && hasOutlastedGap(witness, suspect));
+    }
+
+    /** After a gap in the heartbeats of both, the suspect gets twice that time to return. */
+    private boolean hasOutlastedGap(int witness, int suspect) {
+        Broker returned = brokers.get(witness);
+        long sharedMs = Math.min(returned.gapMs, brokers.get(suspect).silentMs - returned.silentMs - returned.steadyMs);
+        return returned.steadyMs >= 2 * Math.max(0, sharedMs);
+    }
+
+    /** The brokers with which the witness should be exchanging fetches, and that the controller hears. */
+    private Stream<Integer> heardPartners(int witness) {
+        return brokers.get(witness).contacts.keySet().stream().filter(this::isHeard);
     }
 
     /** A witness behind a cut link would confirm every late heartbeat. */
@@ -87,11 +115,18 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
         return contact != null && contact.silentMs() < settings.timeoutMs();
     }
 
+    /** True if the witness misses the fetches of the other broker, or of all its partners in that broker's rack. */
+    public boolean misses(int witness, int other) {
+        List<Integer> partners = contact(witness, other) != null ? List.of(other)
+            : heardPartners(witness).filter(partner -> rack(partner).equals(rack(other))).toList();
+        return !partners.isEmpty() && partners.stream().noneMatch(partner -> hears(witness, partner));
+    }
+
     private Contact contact(int witness, int other) {
         return isHeard(witness) && brokers.containsKey(other) ? brokers.get(witness).contacts.get(other) : null;
     }
 
-    /** A report about another incarnation of the broker confirms nothing. */
+    /** A report that is {@linkplain Contact#excused excused} or about another incarnation confirms nothing. */
     private long silentMs(int witness, int other) {
         Contact contact = contact(witness, other);
         return contact.brokerEpoch() == brokers.get(other).epoch

@@ -17,15 +17,23 @@ public final class Witnesses {
     /** A longer gap between two heartbeats means that the broker, the controller or the link was not working. */
     private static final long MAX_GAP_MS = 3 * ContactReport.PERIOD_MS;
 
-    /** @param steadySinceMs the time since which heartbeats have arrived without a gap */
-    private record Heartbeat(long brokerEpoch, long atMs, long steadySinceMs, ContactReport report) { }
+    /**
+     * @param steadySinceMs the time since which heartbeats have arrived without a gap
+     * @param gapMs         the length of the gap that ended then; 0 if there was no earlier heartbeat
+     */
+    private record Heartbeat(long brokerEpoch, long atMs, long steadySinceMs, long gapMs, ContactReport report) { }
 
     private final Map<Integer, Heartbeat> latest = new HashMap<>();
 
     public void received(int broker, long brokerEpoch, ContactReport report, long nowMs) {
         Heartbeat before = latest.get(broker);
-        boolean isSteady = before != null && before.brokerEpoch == brokerEpoch && nowMs - before.atMs <= MAX_GAP_MS;
-        latest.put(broker, new Heartbeat(brokerEpoch, nowMs, isSteady ? before.steadySinceMs : nowMs, report));
+        if (before == null || before.brokerEpoch != brokerEpoch) {
+            latest.put(broker, new Heartbeat(brokerEpoch, nowMs, nowMs, 0, report));
+        } else if (nowMs - before.atMs > MAX_GAP_MS) {
+            latest.put(broker, new Heartbeat(brokerEpoch, nowMs, nowMs, nowMs - before.atMs, report));
+        } else {
+            latest.put(broker, new Heartbeat(brokerEpoch, nowMs, before.steadySinceMs, before.gapMs, report));
+        }
     }
 
     /** What the heartbeats say about those of these brokers that are not fenced. */
@@ -39,14 +47,15 @@ public final class Witnesses {
             String rack = broker.rack().orElse(Racks.UNNAMED);
             Heartbeat last = latest.get(broker.id());
             if (last == null || last.brokerEpoch != broker.epoch()) {
-                observed.put(broker.id(), new Reachability.Broker(broker.epoch(), rack, Long.MAX_VALUE, 0, Map.of()));
+                observed.put(broker.id(),
+                    new Reachability.Broker(broker.epoch(), rack, Long.MAX_VALUE, 0, 0, Map.of()));
                 continue;
             }
             settings = settings.and(last.report.settings());
             Map<Integer, ContactReport.Contact> contacts = new HashMap<>();
             last.report.contacts().forEach(contact -> contacts.put(contact.broker(), contact));
             observed.put(broker.id(), new Reachability.Broker(broker.epoch(), rack, nowMs - last.atMs,
-                last.atMs - last.steadySinceMs, contacts));
+                last.atMs - last.steadySinceMs, last.gapMs, contacts));
         }
         return new Reachability(settings, observed);
     }

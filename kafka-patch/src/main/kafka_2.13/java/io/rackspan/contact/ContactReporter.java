@@ -19,6 +19,7 @@ import io.rackspan.metadata.RackRules;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -44,6 +45,7 @@ public final class ContactReporter implements MetadataPublisher {
     private final int extraFetchWaitMs;
     private final PeerContacts contacts;
     private final FetchPartners partners;
+    private final Blackouts blackouts;
     private final Supplier<BrokerState> state;
     private final Runnable heartbeatNow;
     private final Time time;
@@ -73,6 +75,7 @@ public final class ContactReporter implements MetadataPublisher {
         this.extraFetchWaitMs = Math.max(0, fetchWaitMs - USUAL_FETCH_WAIT_MS);
         this.contacts = contacts;
         this.partners = new FetchPartners(brokerId);
+        this.blackouts = new Blackouts(extraFetchWaitMs);
         this.state = state;
         this.heartbeatNow = heartbeatNow;
         this.time = time;
@@ -96,6 +99,7 @@ public final class ContactReporter implements MetadataPublisher {
 
     private void setReporting(boolean isWanted) {
         if (isWanted && heartbeats == null) {
+            blackouts.suspend();
             heartbeats = timer.scheduleWithFixedDelay(this::tick, 0, ContactReport.PERIOD_MS, TimeUnit.MILLISECONDS);
         } else if (!isWanted && heartbeats != null) {
             heartbeats.cancel(false);
@@ -104,12 +108,23 @@ public final class ContactReporter implements MetadataPublisher {
     }
 
     private void tick() {
+        updateBlackouts();
         beat();
         if (isVerdictNear()) {
             for (long delayMs = URGENT_PERIOD_MS; delayMs < ContactReport.PERIOD_MS; delayMs += URGENT_PERIOD_MS) {
                 timer.schedule(this::beat, delayMs, TimeUnit.MILLISECONDS);
             }
         }
+    }
+
+    private void updateBlackouts() {
+        long heardMs = Long.MIN_VALUE;
+        long joinedMs = Long.MIN_VALUE;
+        for (Map.Entry<Integer, FetchPartners.Partner> partner : partners.current().entrySet()) {
+            heardMs = Math.max(heardMs, contacts.peer(partner.getKey()).heardMs());
+            joinedMs = Math.max(joinedMs, partner.getValue().sinceMs());
+        }
+        blackouts.update(heardMs, joinedMs, time.hiResClockMs());
     }
 
     /**
@@ -140,8 +155,17 @@ public final class ContactReporter implements MetadataPublisher {
                 found.add(new ContactReport.Contact(broker, partner.brokerEpoch(),
                     reported(peer.silentMs(partner.sinceMs())), reported(peer.unansweredMs())));
             });
-            new ContactReport(settings, found).into(data);
+            // This comes second, so that a report never shows the end of a blackout without its excuses.
+            updateBlackouts();
+            new ContactReport(settings, found.stream().map(this::withExcuse).toList()).into(data);
         }
+    }
+
+    private ContactReport.Contact withExcuse(ContactReport.Contact contact) {
+        long nowMs = time.hiResClockMs();
+        boolean isExcused =
+            contact.silentMs() > 0 && blackouts.excuses(nowMs - contact.silentMs() - extraFetchWaitMs, nowMs);
+        return isExcused ? contact.excused() : contact;
     }
 
     private int reported(long elapsedMs) {

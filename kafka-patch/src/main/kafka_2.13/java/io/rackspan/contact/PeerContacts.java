@@ -42,6 +42,10 @@ public final class PeerContacts {
             hasFailed = false;
         }
 
+        long heardMs() {
+            return heardMs;
+        }
+
         boolean hasFailed() {
             return hasFailed;
         }

@@ -2,12 +2,14 @@
 package org.apache.kafka.controller;
 
 import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
 
 import io.rackspan.failover.EarlyFencing;
 import io.rackspan.failover.Reachability;
+import io.rackspan.metadata.RecoveryRules;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,13 +85,22 @@ final class SilentBrokers {
             .anyMatch(id -> moves.move(id, view.suspects(), view::isHeard).isPresent());
     }
 
-    /** True if the broker has a replica of a topic that requires racks, and the brokers that are heard span them. */
+    /** True if the broker has a replica of a partition that requires racks and can accept writes without it. */
     private boolean helpsWrites(int broker, Reachability view) {
         long racks = view.heard().stream().map(view::rack).distinct().count();
         return partitions.topicIds().entrySet().stream().anyMatch(topic ->
             partitions.recovery(topic.getKey()).rules().declaredRacks() > 1
                 && configs.minInsyncRacks(topic.getKey()) <= racks
                 && partitions.partitionsOf(topic.getValue()).values().stream()
-                    .anyMatch(partition -> Replicas.contains(partition.replicas, broker)));
+                    .filter(partition -> Replicas.contains(partition.replicas, broker))
+                    .anyMatch(partition -> continuesWithHeard(topic.getKey(), partition, view)));
+    }
+
+    /** A replica outside the ISR counts only if the leader is silent, because it cannot catch up until that changes. */
+    private boolean continuesWithHeard(String topic, PartitionRegistration partition, Reachability view) {
+        RecoveryRules rules = partitions.recovery(topic).rules();
+        int[] replicas = view.isHeard(partition.leader) ? partition.isr : partition.replicas;
+        return moves.minimums(topic, partition).test(Replicas.toList(replicas).stream()
+            .filter(replica -> view.isHeard(replica) && rules.isAlive(partition, replica)).toList());
     }
 }
