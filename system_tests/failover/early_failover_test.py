@@ -13,7 +13,7 @@ from harness.faults.network import cut
 from harness.faults.process import nodes_down
 from harness.hosts.host import Output
 from harness.recording.metrics import scrape, total
-from system_tests.lib import acks, expect
+from system_tests.lib import acks, expect, printed
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.electable_set import is_led
 from system_tests.lib.networks import needs_networks
@@ -73,8 +73,9 @@ class EarlyFailover(RackTest):
             for topic in MODES:
                 wait_for(f"{topic} to be in rack a only", partial(is_in_rack_a, kafka, topic), SECONDS)
                 assert is_led(kafka, topic, 1) is True
-            assert "ok-to-stop --rack a" in operate(kafka, "kafka-racks.sh", "status").out
-            assert operate(kafka, *OK_TO_STOP).code == 0
+            status = operate(kafka, "kafka-racks.sh", "status", "--controller-racks", "101=q").out
+            assert "discards what they have accepted with acks=1" in status, status
+            printed.run(kafka.node("b1"), status, "ok-to-stop --rack a")
             with nodes_down(kafka.kafka, "rack:a", how="stop", events=self.run):
                 self.wait_acknowledged(producers)
 

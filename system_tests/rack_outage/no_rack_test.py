@@ -18,7 +18,7 @@ OWN = (
 )
 CHANGE = (
     "brokers [3] have no broker.rack. Set broker.rack on every broker and restart it, or unregister brokers that no "
-    "longer exist."
+    "longer exist with kafka-cluster.sh unregister."
 )
 DEFAULT = f"cannot have min.insync.racks=2: {CHANGE}"
 EXITS = Allowed(

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from harness.admin.reassignment import wait_reassigned
-from system_tests.lib import expect
+from system_tests.lib import expect, printed
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.kafka_racks import ask
 
@@ -39,8 +39,12 @@ class Repair(RackTest):
             assert (answers(ask(kafka, *lose)[1]), planned) == (("no", "no", "no"), ("yes", "yes", "yes"))
 
             writer = self.producer(kafka, "during", "narrow", rate=RATE, duration=3600)
-            kafka.tool("kafka-reassign-partitions.sh", "--execute", "--reassignment-json-file", str(file))
+            advice = kafka.tool("kafka-racks.sh", "audit", "--repair", str(file))
+            printed.run(kafka.node("a1"), advice, "preflight --set min.insync.racks=2", code=1)
+            printed.run(kafka.node("a1"), advice, "--execute")
             wait_reassigned(kafka.kafka, "narrow", wanted)
+            printed.run(kafka.node("a1"), advice, "preflight --set min.insync.racks=2")
+            self.topics(kafka).set("narrow", "min.insync.racks", 2)
             acks = writer.end()
             assert ask(kafka, "audit")[0] == 0
             assert answers(ask(kafka, *lose)[1]) == planned

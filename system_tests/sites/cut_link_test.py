@@ -40,7 +40,8 @@ class CutLink(RackTest):
                 a.expect(0, *a.documented("audit"))
                 a.expect(0, "recover")
                 wait_for("the ISRs to shrink", lambda: max(map(len, kafka.in_sync(TOPIC).values())) == 2, SECONDS)
-                assert "link from here to rack b is cut" in a.wait(1, "drain --rack b", *a.documented("status"))
+                advice = a.wait(1, "drain --rack b --wait 60", *a.documented("status"))
+                assert "link from here to rack b is cut" in advice and "accepted with acks=1" in advice, advice
                 a.expect(0, *a.documented("drain --rack"))
                 a.wait(0, "Degraded 1 topic", *a.documented("degrade"))
                 writers.wait_writable()

@@ -137,7 +137,7 @@ tests:
           - exp_labels: {severity: warning, job: kafka}
             exp_annotations:
               summary: Losing one more rack would stop writes
-              description: 4 partition(s) have in-sync replicas in exactly as many racks as min.insync.racks requires.
+              description: 4 partition(s) have in-sync replicas in exactly as many racks as min.insync.racks requires. Run kafka-racks.sh status.
               runbook_url: docs/operations/alerts.md#rackspanonerackfromrefusal
   - name: a topic is degraded, then restored
     interval: 15s
@@ -153,8 +153,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: kafka}
             exp_annotations:
-              summary: Topics have a temporarily lowered min.insync.racks
-              description: 2 partition(s) can acknowledge writes in fewer racks than usual. Run kafka-racks.sh restore when the racks are back in sync.
+              summary: Topics have a temporarily lowered min.insync.racks or min.insync.replicas
+              description: 2 partition(s) can acknowledge writes in fewer racks or replicas than usual. Run kafka-racks.sh status, which says when to restore them.
               runbook_url: docs/operations/alerts.md#rackspandegraded
       - eval_time: 4m
         alertname: RackspanDegraded
@@ -176,7 +176,7 @@ tests:
           - exp_labels: {severity: info, job: kafka}
             exp_annotations:
               summary: Brokers accept writes that min.insync.racks.shadow would reject
-              description: 2.0 writes per second would be rejected if the shadow value, or level 1 of rackspan.version, were enforced.
+              description: 2.0 writes per second would be rejected if the shadow value, or level 1 of rackspan.version, were enforced. Run kafka-racks.sh preflight with that value or level.
               runbook_url: docs/operations/alerts.md#rackspanwouldrefuse
       - eval_time: 9m
         alertname: RackspanWouldRefuse
@@ -196,7 +196,7 @@ tests:
           - exp_labels: {severity: critical, job: kafka}
             exp_annotations:
               summary: Producers are getting errors because too few racks are in sync
-              description: Brokers reject 2.0 writes per second, including retries. Producers drop records when their retries run out.
+              description: Brokers reject 2.0 writes per second, including retries. Producers drop records when their retries run out. Run kafka-racks.sh status.
               runbook_url: docs/operations/alerts.md#rackspanclientsrefused
       - eval_time: 8m
         alertname: RackspanClientsRefused
@@ -216,7 +216,7 @@ tests:
           - exp_labels: {severity: critical, job: kafka}
             exp_annotations:
               summary: Partitions reject writes because too few replicas are in sync
-              description: 5 partition(s) have fewer in-sync replicas than min.insync.replicas.
+              description: 5 partition(s) have fewer in-sync replicas than min.insync.replicas. Run kafka-racks.sh status.
               runbook_url: docs/operations/alerts.md#rackspantoofewreplicas
       - eval_time: 4m30s
         alertname: RackspanTooFewReplicas
@@ -276,7 +276,7 @@ tests:
           - exp_labels: {severity: warning, job: kafka, node: b1, rack: b}
             exp_annotations:
               summary: Acknowledged records stay above the high watermark
-              description: Broker b1 constantly has at least 2000 acknowledged records that consumers cannot read yet. At level 1 of rackspan.version, a leader election can lose them.
+              description: Broker b1 constantly has at least 2000 acknowledged records that consumers cannot read yet. At level 1 of rackspan.version, a leader election can lose them. Find the slow in-sync follower.
               runbook_url: docs/operations/alerts.md#rackspanexposure
   - name: a node of a rack is down, then all of it
     interval: 15s
@@ -316,7 +316,7 @@ tests:
           - exp_labels: {severity: critical, job: kafka}
             exp_annotations:
               summary: No controller is active
-              description: The controllers have lost their quorum, or Prometheus cannot reach the active one. Without an active controller, leaders and in-sync replicas cannot change.
+              description: The controllers have lost their quorum, or Prometheus cannot reach the active one. Without an active controller, leaders and in-sync replicas cannot change. Start the missing controllers with their existing data.
               runbook_url: docs/operations/alerts.md#rackspannoactivecontroller
   - name: a node that stays at another level, and other features
     interval: 15s
@@ -339,7 +339,7 @@ tests:
           - exp_labels: {severity: warning, job: kafka}
             exp_annotations:
               summary: Nodes report different levels of rackspan.version
-              description: Only some nodes report level 1, so at least one node is not following the metadata log.
+              description: Only some nodes report level 1, so at least one node is not following the metadata log. Check its log, and ask kafka-racks.sh ok-to-stop before you restart it.
               runbook_url: docs/operations/alerts.md#rackspanlevelmismatch
   - name: brokers are scraped, but controllers are not
     interval: 1m
@@ -425,7 +425,7 @@ tests:
           - exp_labels: {job: kafka, node: a1, severity: warning}
             exp_annotations:
               summary: Fetch streams restart repeatedly
-              description: Followers keep restarting their fetch streams from broker a1, which delays writes.
+              description: Followers keep restarting their fetch streams from broker a1, which delays writes. Look for broken connections in their logs.
               runbook_url: docs/operations/alerts.md#rackspanfetchstreamsrestart
       - eval_time: 45m
         alertname: RackspanFetchStreamsRestart

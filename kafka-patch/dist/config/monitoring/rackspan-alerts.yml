@@ -25,16 +25,17 @@ groups:
         annotations:
           summary: Losing one more rack would stop writes
           description: >-
-            {{ $value }} partition(s) have in-sync replicas in exactly as many racks as min.insync.racks requires.
+            {{ $value }} partition(s) have in-sync replicas in exactly as many racks as min.insync.racks requires. Run
+            kafka-racks.sh status.
           runbook_url: docs/operations/alerts.md#rackspanonerackfromrefusal
       - alert: RackspanDegraded
         expr: sum by (job, cluster, namespace) (kafka_server_ReplicaManager_DegradedMinRackIsrPartitionCount) > 0
         labels: {severity: warning}
         annotations:
-          summary: Topics have a temporarily lowered min.insync.racks
+          summary: Topics have a temporarily lowered min.insync.racks or min.insync.replicas
           description: >-
-            {{ $value }} partition(s) can acknowledge writes in fewer racks than usual. Run kafka-racks.sh restore when
-            the racks are back in sync.
+            {{ $value }} partition(s) can acknowledge writes in fewer racks or replicas than usual. Run kafka-racks.sh
+            status, which says when to restore them.
           runbook_url: docs/operations/alerts.md#rackspandegraded
       - alert: RackspanSettingNotEnforced
         expr: |
@@ -63,7 +64,7 @@ groups:
           summary: Brokers accept writes that min.insync.racks.shadow would reject
           description: >-
             {{ $value | printf "%.1f" }} writes per second would be rejected if the shadow value, or level 1 of
-            rackspan.version, were enforced.
+            rackspan.version, were enforced. Run kafka-racks.sh preflight with that value or level.
           runbook_url: docs/operations/alerts.md#rackspanwouldrefuse
       - alert: RackspanClientsRefused
         expr: |
@@ -78,7 +79,7 @@ groups:
           summary: Producers are getting errors because too few racks are in sync
           description: >-
             Brokers reject {{ $value | printf "%.1f" }} writes per second, including retries. Producers drop records
-            when their retries run out.
+            when their retries run out. Run kafka-racks.sh status.
           runbook_url: docs/operations/alerts.md#rackspanclientsrefused
       - alert: RackspanTooFewReplicas
         expr: sum by (job, cluster, namespace) (kafka_server_ReplicaManager_UnderMinIsrPartitionCount) > 0
@@ -86,7 +87,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Partitions reject writes because too few replicas are in sync
-          description: "{{ $value }} partition(s) have fewer in-sync replicas than min.insync.replicas."
+          description: >-
+            {{ $value }} partition(s) have fewer in-sync replicas than min.insync.replicas. Run kafka-racks.sh status.
           runbook_url: docs/operations/alerts.md#rackspantoofewreplicas
       - alert: RackspanNoElectableReplica
         expr: max by (job, cluster, namespace) (kafka_controller_KafkaController_OfflinePartitionsCount) > 0
@@ -119,7 +121,7 @@ groups:
           summary: Acknowledged records stay above the high watermark
           description: >-
             Broker {{ $labels.node }} constantly has at least {{ $value }} acknowledged records that consumers cannot
-            read yet. At level 1 of rackspan.version, a leader election can lose them.
+            read yet. At level 1 of rackspan.version, a leader election can lose them. Find the slow in-sync follower.
           runbook_url: docs/operations/alerts.md#rackspanexposure
       # Every job has `up`, so only the job `kafka` and the jobs with Rackspan brokers count. The second operand of `or`
       # finds racks whose targets service discovery has removed.
@@ -152,7 +154,8 @@ groups:
           summary: No controller is active
           description: >-
             The controllers have lost their quorum, or Prometheus cannot reach the active one. Without an active
-            controller, leaders and in-sync replicas cannot change.
+            controller, leaders and in-sync replicas cannot change. Start the missing controllers with their existing
+            data.
           runbook_url: docs/operations/alerts.md#rackspannoactivecontroller
       - alert: RackspanLogDirectoryHung
         expr: kafka_log_LogManager_LogDirectoryHung > 0
@@ -228,7 +231,8 @@ groups:
         annotations:
           summary: Nodes report different levels of rackspan.version
           description: >-
-            Only some nodes report level {{ $value }}, so at least one node is not following the metadata log.
+            Only some nodes report level {{ $value }}, so at least one node is not following the metadata log. Check its
+            log, and ask kafka-racks.sh ok-to-stop before you restart it.
           runbook_url: docs/operations/alerts.md#rackspanlevelmismatch
       # A removal counts once for each partition, so the rule counts the scrapes in which the counter moved.
       - alert: RackspanFollowersStall
@@ -256,5 +260,6 @@ groups:
         annotations:
           summary: Fetch streams restart repeatedly
           description: >-
-            Followers keep restarting their fetch streams from broker {{ $labels.node }}, which delays writes.
+            Followers keep restarting their fetch streams from broker {{ $labels.node }}, which delays writes. Look for
+            broken connections in their logs.
           runbook_url: docs/operations/alerts.md#rackspanfetchstreamsrestart

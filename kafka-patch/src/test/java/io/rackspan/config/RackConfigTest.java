@@ -132,7 +132,7 @@ final class RackConfigTest {
         InvalidConfigurationException e = assertThrows(InvalidConfigurationException.class,
             () -> require(TOPIC, Map.of(NAME, "2"), Map.of(), "a", null, "b", ""));
         assertEquals("Topic orders cannot have min.insync.racks=2: brokers [2, 4] have no broker.rack. Set broker.rack on every broker " +
-            "and restart it, or unregister brokers that no longer exist.", e.getMessage());
+            "and restart it, or unregister brokers that no longer exist with kafka-cluster.sh unregister.", e.getMessage());
         e = assertThrows(InvalidConfigurationException.class, () -> require(DEFAULT, Map.of(NAME, "2"), Map.of(), "a", null));
         assertTrue(e.getMessage().startsWith("The cluster default cannot have min.insync.racks=2"), e.getMessage());
     }

@@ -154,7 +154,7 @@ final class ElectableReassignmentTest {
         addedMember();
         String refusal = controller.cancelReassignment();
         assertTrue(refusal.startsWith("INVALID_REPLICA_ASSIGNMENT: Unable to cancel the reassignment of t-0: its electable set [1, 4] is not within [1, 2, 3]."), refusal);
-        assertTrue(refusal.contains("unclean.leader.election.enable=true"), refusal);
+        assertTrue(refusal.contains("Start a reassignment to these replicas instead"), refusal);
         assertEquals("[1, 4]", controller.electable());
         assertEquals(Set.of(1, 2, 3, 4, 5), controller.replicas());
         controller.alterElectable(List.of(1, 2), 1, 2, 3, 4);

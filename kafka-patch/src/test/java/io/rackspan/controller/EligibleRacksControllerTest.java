@@ -266,7 +266,7 @@ final class EligibleRacksControllerTest {
             controller.alterIsr(1, 2, 4);
             assertEquals("INVALID_REPLICA_ASSIGNMENT: Unable to cancel the reassignment of t-0: the ISR would shrink from [1, 2, 4] to [1, 2], " +
                 "in 1 rack(s), but min.insync.replicas is 1 and min.insync.racks is 2. Acknowledged records could be left on too few replicas. " +
-                "Wait until more of [3, 1, 2] are in sync, or set unclean.leader.election.enable=true on the topic.", controller.cancelReassignment());
+                "Wait until more of [3, 1, 2] are in sync, or start a reassignment to running brokers instead.", controller.cancelReassignment());
             assertEquals(Set.of(1, 2, 4), controller.isr());
             controller.start(3, "b", true);
             controller.heartbeat(3, false);

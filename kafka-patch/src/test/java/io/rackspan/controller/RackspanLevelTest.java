@@ -105,7 +105,7 @@ final class RackspanLevelTest {
             controller.startStock(6, "c");
             controller.startStockController(7);
             assertEquals(INVALID + "1 for feature rackspan.version. These nodes do not support this level: broker 5, broker 6, controller 7. Upgrade them, " +
-                "or unregister the nodes that no longer exist. Remove such a controller with kafka-metadata-quorum.sh remove-controller.", raise(controller));
+                "or unregister the brokers that no longer exist with kafka-cluster.sh unregister. Remove such a controller with kafka-metadata-quorum.sh remove-controller.", raise(controller));
             assertEquals(0, controller.level());
         }
     }
@@ -254,7 +254,7 @@ final class RackspanLevelTest {
             controller.createTopic(List.of(1, 3, 2, 4), Map.of());
             controller.start(5, null, false);
             String why = " cannot have min.insync.racks=2: brokers [5] have no broker.rack. Set broker.rack on every broker and restart it, or " +
-                "unregister brokers that no longer exist.";
+                "unregister brokers that no longer exist with kafka-cluster.sh unregister.";
             assertEquals("Topic t" + why, controller.refusal(TOPIC, RACKS, "2"));
             assertEquals("The cluster default" + why, controller.refusal(CLUSTER, RACKS, "2"));
             controller.start(5, "c", true);

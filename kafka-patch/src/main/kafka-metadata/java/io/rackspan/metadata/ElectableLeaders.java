@@ -76,6 +76,6 @@ public final class ElectableLeaders {
             return;
         throw new InvalidReplicaAssignmentException("Unable to cancel the reassignment of " + partition + ": its electable set " + now.electable +
             " is not within " + replicas + ". Acknowledged records might be in too few replicas. Start a reassignment to these replicas " +
-            "instead, which completes once they have every acknowledged record, or set unclean.leader.election.enable=true on the topic.");
+            "instead, which completes once they have every acknowledged record.");
     }
 }

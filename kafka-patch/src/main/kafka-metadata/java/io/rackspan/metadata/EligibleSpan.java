@@ -104,6 +104,6 @@ public final class EligibleSpan {
         throw new InvalidReplicaAssignmentException("Unable to cancel the reassignment of " + partition + ": the ISR would shrink from " +
             Replicas.toList(part.isr) + " to " + isr + ", in " + span(isr) + " rack(s), but min.insync.replicas is " + minIsr +
             " and min.insync.racks is " + minRacks + ". Acknowledged records could be left on too few replicas. Wait until more of " + replicas +
-            " are in sync, or set unclean.leader.election.enable=true on the topic.");
+            " are in sync, or start a reassignment to running brokers instead.");
     }
 }

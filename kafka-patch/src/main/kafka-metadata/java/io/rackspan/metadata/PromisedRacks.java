@@ -57,8 +57,8 @@ public final class PromisedRacks {
         if (!areKept(rules, partition, partition.electable, isr, replicas)) {
             throw new InvalidReplicaAssignmentException("Unable to cancel the reassignment of " + name + ": it has "
                 + "records that must stay in " + promised(rules, partition) + " racks, but the ISR would shrink "
-                + "to " + isr + ". Wait until more of " + replicas + " are in sync, start a reassignment to these "
-                + "replicas instead, or set unclean.leader.election.enable=true on the topic.");
+                + "to " + isr + ". Wait until more of " + replicas + " are in sync, or start a reassignment to "
+                + "running brokers instead.");
         }
     }
 

@@ -87,7 +87,7 @@ public final class RackConfigCheck {
         SortedSet<Integer> unnamed = racks.get().unnamedBrokers();
         if (!unnamed.isEmpty())
             throw new InvalidConfigurationException(words(resource) + " cannot have " + NAME + "=" + minRacks + ": brokers " + unnamed +
-                " have no broker.rack. Set broker.rack on every broker and restart it, or unregister brokers that no longer exist.");
+                " have no broker.rack. Set broker.rack on every broker and restart it, or unregister brokers that no longer exist with kafka-cluster.sh unregister.");
     }
 
     /** The new value if it is higher than the one before, else 0. */

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -43,6 +44,17 @@ final class OkToStopVerbTest {
         assertEquals(List.of(0, 0, 2),
             List.of(all.exitCode(), all.json().get("obstacles").size(), all.json().get("accepted").size()));
         assertThrows(UsageException.class, () -> stop(view, 1, "misspelled"));
+    }
+
+    @Test
+    void aLossOfRecordsIsNotOfferedAsUnavailability() throws Exception {
+        ClusterView view = Views.of("abc", Views.topic("risky",
+            Map.of(Views.MIN_REPLICAS, "2", "unclean.leader.election.enable", "true"),
+            Views.partition(List.of(1, 2), 1)));
+        CapturedOutput refused = stop(view, 1);
+        refused.assertContains("could lose acknowledged records of risky. Set unclean.leader.election.enable=false");
+        assertFalse(refused.text().contains("--accept-topic"), refused.text());
+        stop(view, 1, "risky").assertContains("Warning: An unclean election could lose");
     }
 
     @Test

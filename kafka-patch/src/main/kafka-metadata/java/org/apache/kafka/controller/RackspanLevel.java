@@ -218,7 +218,7 @@ final class RackspanLevel {
                 addUnlessSupported(nodes, "controller " + node.getKey(), node.getValue(), level);
         });
         return nodes.isEmpty() ? Optional.empty() : Optional.of("These nodes do not support this level: " + LevelSettings.named(nodes) +
-            ". Upgrade them, or unregister the nodes that no longer exist." + (nodes.stream().anyMatch(node -> node.startsWith("controller")) ?
+            ". Upgrade them, or unregister the brokers that no longer exist with kafka-cluster.sh unregister." + (nodes.stream().anyMatch(node -> node.startsWith("controller")) ?
             " Remove such a controller with kafka-metadata-quorum.sh remove-controller." : ""));
     }
 

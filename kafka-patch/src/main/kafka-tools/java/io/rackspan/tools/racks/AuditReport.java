@@ -48,7 +48,9 @@ record AuditReport(ClusterView view, Request request, Result result, Output outp
             report.next("Plan a repair:", command("repair.json", 0));
         }
         if (result.findings().stream().anyMatch(finding -> finding.kind() == Kind.RACK_HOLDS_QUORUM)) {
-            report.next("Where one rack alone can acknowledge writes, set min.insync.racks=2.");
+            report.next("Where one rack alone can acknowledge writes, set min.insync.racks=2 after the repair. Check "
+                + "first that no topic would reject writes:",
+                output.command("preflight", "--set", "min.insync.racks=2"));
         }
         if (!result.similar().isEmpty()) {
             report.next("Give all brokers of a site the same broker.rack. If these racks do fail independently, "
@@ -102,7 +104,7 @@ record AuditReport(ClusterView view, Request request, Result result, Output outp
             if (!request.scope().reassigning().isEmpty()) {
                 words.add("--additional");
             }
-            report.next("Start the reassignment:",
+            report.next("Start the reassignment. It deletes each replaced replica once the new ones are in sync:",
                 output.kafkaCommand("kafka-reassign-partitions.sh", words.toArray(String[]::new)));
         }
         Map<Delay, List<String>> postponed = new EnumMap<>(Delay.class);

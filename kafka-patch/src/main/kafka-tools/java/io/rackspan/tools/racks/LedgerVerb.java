@@ -101,7 +101,7 @@ final class LedgerVerb implements Verb {
         report.table(List.of("TOPIC", "PARTITION", "FROM", "TO", "RACKS", "PROMISED", "REACHED", "BEGAN", "ENDED", "BY", "REASON"),
             rows.stream().map(LedgerVerb::tableRow).toList());
         if (!truncated.isEmpty()) {
-            report.next("Produce the records of the truncated ranges again from their source. --verbose lists all offsets.");
+            report.next("Produce the records of the truncated ranges again from their source. That repeats any that survived. --verbose lists all offsets.");
         }
         if (others.stream().anyMatch(row -> !row.range.isReached())) {
             report.next("The records are copied when the missing replicas are back. See which those are:", output.command("status"));

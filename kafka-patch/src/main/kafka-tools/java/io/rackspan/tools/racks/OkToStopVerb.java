@@ -5,6 +5,7 @@ import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.ClusterView.Voter;
 import io.rackspan.prediction.Loss;
+import io.rackspan.prediction.Predictor;
 import io.rackspan.prediction.Verdict;
 import io.rackspan.tools.racks.StopCheck.Obstacle;
 
@@ -117,7 +118,11 @@ final class OkToStopVerb implements Verb {
         if (!check.accepted.isEmpty()) {
             report.note("Accepted as unavailable during the stop: " + Report.some(topics(check.accepted)) + ".");
         }
-        addNextSteps(report, request, check.obstacles, output);
+        List<String> unsafe = topics(check.accepted.stream().filter(each -> losesRecords(check, each)).toList());
+        if (!unsafe.isEmpty()) {
+            report.note("Warning: An unclean election could lose acknowledged records of " + Report.some(unsafe) + ".");
+        }
+        addNextSteps(report, request, check, output);
         report.details(List.of("PARTITION", "AFTER THE STOP", "WAIT FOR"),
             Stream.concat(check.obstacles.stream(), check.accepted.stream()).<List<Object>>map(obstacle -> List.of(
                 obstacle.topic() == null ? "(controllers)" : obstacle.topic() + "-" + obstacle.partition(),
@@ -157,7 +162,8 @@ final class OkToStopVerb implements Verb {
         };
     }
 
-    private static void addNextSteps(Report report, Request request, List<Obstacle> obstacles, Output output) {
+    private static void addNextSteps(Report report, Request request, Check check, Output output) {
+        List<Obstacle> obstacles = check.obstacles;
         List<Obstacle> lasting = obstacles.stream().filter(obstacle -> !isTemporary(obstacle)).toList();
         if (lasting.isEmpty() && !obstacles.isEmpty()) {
             report.next("Wait until they have caught up:", command(request, List.of(), output, "--wait", "300"));
@@ -169,9 +175,25 @@ final class OkToStopVerb implements Verb {
         if (!topics.isEmpty()) {
             report.next("Waiting does not help. Stop fewer brokers at once, or check the placement:",
                 output.command("audit"));
-            report.next("To accept that topics are unavailable during the stop:",
-                command(request, topics.size() <= TOPICS_IN_COMMAND ? topics : List.of("TOPIC"), output));
+            List<String> unsafe = topics(lasting.stream().filter(obstacle -> losesRecords(check, obstacle)).toList());
+            if (unsafe.isEmpty()) {
+                report.next("To accept that topics are unavailable during the stop:",
+                    command(request, topics.size() <= TOPICS_IN_COMMAND ? topics : List.of("TOPIC"), output));
+            } else {
+                report.next("An unclean election could lose acknowledged records of " + Report.some(unsafe)
+                    + ". Set unclean.leader.election.enable=false there, and ask again.");
+            }
         }
+    }
+
+    /** True if the stop would do more than make the partition unavailable. */
+    private static boolean losesRecords(Check check, Obstacle obstacle) {
+        Topic topic = obstacle.topic() == null ? null : check.view.topics().get(obstacle.topic());
+        return topic != null && check.view.settings(topic).uncleanElection() && topic.partitions().stream()
+            .filter(partition -> partition.index() == obstacle.partition())
+            .filter(partition -> !check.loss.brokers().containsAll(partition.replicas()))
+            .anyMatch(partition ->
+                Predictor.predict(check.view, topic, partition, check.loss, Verdict.YES).safe() == Verdict.NO);
     }
 
     private static String command(Request request, List<String> accept, Output output, String... more) {

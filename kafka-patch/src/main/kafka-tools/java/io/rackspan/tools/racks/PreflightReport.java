@@ -94,8 +94,13 @@ final class PreflightReport {
         }
         String others = LevelObstacles.withoutSettings(check.reasons);
         withTopics(withSettings(withCause(report, others), stock.set(), "stock Kafka does not know "));
+        if (RackspanVersion.hasEarlyFailover(stock.level())) {
+            report.next("First go to level 2 and wait for the producers' delivery.timeout.ms, or a broker restart can "
+                + "duplicate their retries:", output.kafkaCommand("kafka-features.sh", "downgrade", "--feature",
+                RackspanVersion.FEATURE_NAME + "=2"));
+        }
         report.next((others.isEmpty() ? "Remove" : "Resolve the causes, then remove")
-            + " the settings and lower the level. This ends the rack guarantee.", removeCommand());
+            + " the settings and lower the level. This ends the rack guarantee and all degrades.", removeCommand());
         return print(Verdict.NO, withObstacles(report, stock));
     }
 

@@ -43,7 +43,8 @@ record RackReplacement(Map<TopicPartition, List<Integer>> moves, int copying, Ma
                     continue;
                 }
                 if (partition.leader() < 0) {
-                    blocked.put(id, "there is no leader to copy from; run recover, or delete the topic");
+                    blocked.put(id, "there is no leader to copy from; run recover, or delete the topic, which "
+                        + "discards the records of all its partitions");
                 } else if (!removing.containsKey(id)) {
                     moves.put(id, target(id, partition.replicas(), gone, fresh, replicas, leaders));
                     int required = Math.min(view.declaredMinRacks(topic), view.span(partition.replicas()));
@@ -54,7 +55,7 @@ record RackReplacement(Map<TopicPartition, List<Integer>> moves, int copying, Ma
                 } else if (removing.get(id).containsAll(gone)) {
                     copying++;
                 } else {
-                    blocked.put(id, "another reassignment keeps a lost broker; cancel it or let it finish");
+                    blocked.put(id, "another reassignment keeps a lost broker; give it a target without that broker");
                 }
             }
         }

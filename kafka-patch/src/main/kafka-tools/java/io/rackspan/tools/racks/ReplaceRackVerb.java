@@ -147,6 +147,11 @@ final class ReplaceRackVerb implements Verb {
         return blocked;
     }
 
+    private static boolean isLeaderless(ClusterView view, TopicPartition id) {
+        return view.topics().get(id.topic()).partitions().stream()
+            .anyMatch(partition -> partition.index() == id.partition() && partition.leader() < 0);
+    }
+
     private static int print(Invocation call, ClusterView view, Set<Integer> lost, RackReplacement plan,
                              Map<TopicPartition, String> blocked) {
         Output output = call.output();
@@ -170,6 +175,11 @@ final class ReplaceRackVerb implements Verb {
         blocked.forEach((id, reason) -> report.finding("partition", reason, id.toString()));
         view.voters().stream().filter(voter -> !voter.alive()).forEach(voter -> report.next("Controller " + voter.id()
             + " is down. If it was lost too, start a new one with that node.id."));
+        report.note("The lost brokers' copies of moved partitions are never used again, even if those brokers return.");
+        if (blocked.keySet().stream().anyMatch(id -> isLeaderless(view, id))) {
+            report.next("See what an election would lose in the partitions without a leader:",
+                output.command("recover"));
+        }
         if (!blocked.isEmpty()) {
             report.next("Resolve the causes and run this command again.");
         } else if (!dryRun) {

@@ -134,7 +134,8 @@ final class StatusReport {
     /** The site to drain is the one that this host does not reach, or else either. */
     private void addDrainStep(Report report) {
         if (outage.areSitesApart() && RackspanVersion.hasEarlyFailover(view.level())) {
-            report.next("Before a degrade, move the leaders to one site, or both will hold the only copy of records:",
+            report.next("Before a degrade, move the leaders to one site, or both will hold the only copy of records. "
+                + "The move discards what the drained site has accepted with acks=1 since the cut:",
                 output.command("drain", "--rack", outage.cutOffRacks().stream().findFirst().orElse(view.racks().last()),
                     "--wait", "60"));
         }
@@ -151,13 +152,15 @@ final class StatusReport {
         }
         for (String rack : outage.possiblyIsolated()) {
             report.next("The leaders in " + Outage.racks(List.of(rack)) + " may be cut off from complete replicas in "
-                + "other racks. If that lasts, stop that rack's brokers after this check:",
+                + "other racks. If that lasts, stop that rack's brokers, which discards what they have accepted with "
+                + "acks=1 since the cut. Check first:",
                 output.command("ok-to-stop", "--rack", rack));
         }
         DegradeNeed need = DegradeNeed.of(view, topics);
         if (Impact.count(impacts, Impact::lacksReplicas) > 0) {
             if (view.level() == 0) {
-                report.next("Bring the replicas back, or lower min.insync.replicas with kafka-configs.sh.");
+                report.next("Bring the replicas back, or lower min.insync.replicas with kafka-configs.sh. New records "
+                    + "then have fewer copies, until you raise it again.");
             } else {
                 addDrainStep(report);
                 report.next("Writes resume when the replicas are back in sync. To accept them now with a lower "
