@@ -13,7 +13,8 @@ from system_tests.lib import expect
 from system_tests.lib.base import PATIENT, RackTest
 
 INCONSISTENT = "INCONSISTENT_REPLICA_CONFIGURATION"
-TARGETS = {"ends": [1, 2, 4], "cancelled": [3, 4]}
+TARGETS = {"ends": [1, 2, 4], "cancelled": [3, 4], "retargeted": [3, 4]}
+RUNNING = [1, 3]
 REFUSED_CANCEL = (
     "Unable to cancel the reassignment of cancelled-0: the ISR would shrink from [1, 2, 3] to [1, 2], "
     "in 1 rack(s), but min.insync.replicas is 1 and min.insync.racks is 2."
@@ -84,10 +85,12 @@ class MovedRacks(RackTest):
             topics = self.topics(kafka)
             topics.create("ends", [[1, 3, 4]], min_insync_racks=2)
             topics.create("cancelled", [[1, 2, 4]], min_insync_racks=2)
+            topics.create("retargeted", [[1, 2, 4]], min_insync_racks=2)
             kept = {}
             with rack_down(kafka.kafka, "c", events=self.run):
                 kafka.wait_in_sync("ends", {1, 3})
                 kafka.wait_in_sync("cancelled", {1, 2})
+                kafka.wait_in_sync("retargeted", {1, 2})
                 for topic, replicas in TARGETS.items():
                     submit(kafka.kafka, topic, {0: replicas})
                     kafka.wait_in_sync(topic, {1, 2, 3})
@@ -96,7 +99,11 @@ class MovedRacks(RackTest):
                     assert 3 in places(kafka.kafka, topic)[0], "broker 3 is the only one in sync in another rack"
                 refused = cancelled(kafka, "cancelled", TARGETS["cancelled"])
                 assert REFUSED_CANCEL in refused, refused
-            for topic, replicas in TARGETS.items():
+                refused = cancelled(kafka, "retargeted", TARGETS["retargeted"])
+                assert "start a reassignment to running brokers instead" in refused, refused
+                submit(kafka.kafka, "retargeted", {0: RUNNING})
+                wait_reassigned(kafka.kafka, "retargeted", {0: RUNNING})
+            for topic, replicas in (TARGETS | {"retargeted": RUNNING}).items():
                 wait_reassigned(kafka.kafka, topic, {0: replicas})
                 read = self.read(kafka, topic)
                 expect.once_each([kept[topic]], read)
