@@ -12,6 +12,7 @@ from kafka.record.util import calc_crc32c
 RECORDS, RECORD_BYTES, SEGMENT_BYTES = 12, 250_000, 1 << 20  # Segments start at 0, 4 and 8. A batch has one record.
 _PER_SEGMENT = 4
 _CRC, _AFTER_CRC = 17, 21
+_PREFIX = struct.Struct(">qi")  # The base offset of a batch, and the number of bytes that follow.
 
 
 @dataclass(frozen=True)
@@ -32,6 +33,19 @@ class Damage:
         start, stop = ((offset - base) * len(data) // _PER_SEGMENT for offset in (self.first, self.end))
         if not file.write_bytes(data[:start] + self.change(data[start:stop]) + data[stop:]):
             file.unlink()
+
+
+def lose_batch(folder: Path, offset: int) -> None:
+    """Removes the batch that starts at an offset from a log whose only segment is too small for index entries."""
+    file = folder / f"{0:020}.log"
+    data, position = file.read_bytes(), 0
+    while True:
+        base, length = _PREFIX.unpack_from(data, position)
+        end = position + _PREFIX.size + length
+        if base == offset:
+            file.write_bytes(data[:position] + data[end:])
+            return
+        position = end
 
 
 def _overwrite(batch: bytes) -> bytes:

@@ -1,4 +1,4 @@
-"""`kafka-racks.sh verify`, and the procedure of docs/operations/replace.md that rebuilds a replica."""
+"""`kafka-racks.sh verify` under load, on each kind of damage, after a rebuild and beside a silent broker."""
 
 from __future__ import annotations
 
@@ -82,9 +82,13 @@ class Verify(RackTest):
         kafka.tool("kafka-leader-election.sh", "--election-type", "preferred", "--topic", "damaged", "--partition", "0")
 
         findings = verify(kafka, 1)["findings"]
-        found = [((f["topic"], f["partition"]), f["kind"], (f["from"], f["to"])) for f in findings]
+        own = [f for f in findings if f["broker"] == _BAD]
+        found = [((f["topic"], f["partition"]), f["kind"], (f["from"], f["to"])) for f in own]
         assert found == [(place, damage.kind, damage.offsets) for place, damage in damages.items()], found
-        assert all((f["broker"], f["intact"], f["cure"]) == (_BAD, [1, 3], "rebuild") for f in findings), findings
+        for finding in findings:
+            is_proven = finding["topic"] == "damaged" and finding["kind"] in ("corrupt", "missing")
+            assert (finding["intact"], finding["cure"]) == (([1, 3], "rebuild") if is_proven else ([], "inspect"))
+            assert finding in own or finding["kind"] in ("extra", "contradicted"), finding
         return [f"{topic}-{partition}" for topic, partition in damages]
 
     def _rebuild(self, kafka: KafkaRacks, partitions: list[str]) -> None:

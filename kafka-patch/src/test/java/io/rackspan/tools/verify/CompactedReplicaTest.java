@@ -11,6 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Random;
@@ -53,7 +54,7 @@ final class CompactedReplicaTest extends ThreeReplicas {
         expireTombstones(replicas.get(2));
         assertFindings();
         loseSegment(1, 1);
-        assertFindings(new Finding(1, Kind.MISSING, 1, 2));
+        assertTrue(verify().findings().contains(new Finding(1, Kind.MISSING, 1, 2)));
     }
 
     @Test
@@ -63,6 +64,9 @@ final class CompactedReplicaTest extends ThreeReplicas {
         expireTombstones(replicas.get(2));
         loseSegment(1, 1);
         assertTrue(verify().findings().contains(new Finding(1, Kind.EXTRA, 0, 1)));
+        replicas.get(2).copy(replicas.get(1), 0);
+        assertTrue(verify().findings().contains(new Finding(2, Kind.EXTRA, 0, 1)));
+        assertEquals(List.of(), verify().intact());
     }
 
     @Test
@@ -72,7 +76,77 @@ final class CompactedReplicaTest extends ThreeReplicas {
         endTransaction(7, false);
         append(record(21, "newer"));
         loseSegment(1, 6);
-        assertFindings(new Finding(1, Kind.MISSING, 6, 11));
+        assertFindings(new Finding(0, Kind.EXTRA, 6, 11), new Finding(1, Kind.MISSING, 6, 11),
+            new Finding(2, Kind.EXTRA, 6, 11));
+    }
+
+    @Test
+    void replicaThatWasCompactedWithoutItsTransactionIndexIsTheDamagedOne() throws Exception {
+        appendInTransaction(7, record("a", "committed"));
+        endTransaction(7, true);
+        appendInTransaction(7, record("a", "aborted"));
+        endTransaction(7, false);
+        appendInTransaction(7, record("b", "committed"));
+        endTransaction(7, true);
+        roll();
+        replicas.get(1).whileStopped(() -> Files.delete(replicas.get(1).file(0, ".txnindex")));
+        for (DiskReplica replica : replicas) {
+            replica.compact();
+        }
+        assertFindings(new Finding(1, Kind.MISSING, 0, 1), new Finding(1, Kind.NOT_ABORTED, 2, 3));
+        assertEquals(List.of(0, 2), verify().intact());
+        for (DiskReplica replica : replicas) {
+            expireTombstones(replica); // The abort marker expires too.
+        }
+        assertTrue(verify().findings().contains(new Finding(1, Kind.EXTRA, 2, 3)));
+        assertEquals(List.of(), verify().intact());
+    }
+
+    private void writeTransactionAndLaterRecord() throws IOException {
+        appendInTransaction(7, record("a", "committed"));
+        endTransaction(7, true);
+        append(record("b", "later"));
+        roll();
+    }
+
+    @Test
+    void lostCommitMarkerIsFoundInTheReplicaAndInItsCopies() throws IOException {
+        writeTransactionAndLaterRecord();
+        DiskReplica bad = replicas.get(1);
+        bad.whileStopped(() -> Damage.loseBatch(bad, 0, 1));
+        assertFindings(new Finding(1, Kind.MISSING_MARKER, 1, 2));
+        replicas.get(0).copy(bad, 0);
+        assertEquals(List.of(2), verify().intact());
+        replicas.get(2).copy(bad, 0);
+        assertFindings(assigned.stream().map(id -> new Finding(id, Kind.MISSING_MARKER, 0, 1)).toArray(Finding[]::new));
+    }
+
+    @Test
+    void markerAtAnotherOffsetIsNotLost() throws Exception {
+        appendInTransaction(7, record("a", "committed"));
+        append(record("b", "replaced"));
+        endTransaction(7, true);
+        append(record("b", "later"));
+        roll();
+        for (DiskReplica replica : replicas) {
+            replica.compact();
+        }
+        DiskReplica bad = replicas.get(1);
+        bad.whileStopped(() ->
+            Damage.replace(bad, 0, 2, batch -> ByteBuffer.wrap(Damage.bytes(batch)).putLong(1).array()));
+        assertTrue(verify().names(1));
+        assertEquals(List.of(), verify().intact());
+    }
+
+    @Test
+    void recordsOfAnOpenTransactionAreRequired() throws IOException {
+        append(record("a", "first"));
+        appendInTransaction(7, record("b", "open"));
+        append(record("b", "later"));
+        roll();
+        assertFindings();
+        replicas.get(1).whileStopped(() -> Damage.loseBatch(replicas.get(1), 0, 1));
+        assertTrue(verify().findings().contains(new Finding(1, Kind.MISSING, 1, 2)));
     }
 
     @Test
@@ -87,8 +161,8 @@ final class CompactedReplicaTest extends ThreeReplicas {
         loseSegment(1, 1);
         Result result = verify();
         assertTrue(result.isSampled());
-        assertEquals(List.of(0, 2), result.intact());
-        assertEquals(Findings.MAX_RANGES, result.findings().size());
+        assertFalse(result.isComplete());
+        assertEquals(Findings.MAX_RANGES, result.findings().stream().filter(found -> found.broker() == 1).count());
     }
 
     @ParameterizedTest

@@ -24,7 +24,7 @@ import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Damages the files of broker 1, which alone must be named. */
+/** Damages the files of broker 1, which alone must be named unless the logs allow another explanation. */
 final class DamagedReplicaTest extends ThreeReplicas {
 
     private static final long DAY_MS = 86_400_000;
@@ -37,9 +37,10 @@ final class DamagedReplicaTest extends ThreeReplicas {
         bad = replicas.get(1);
     }
 
-    private void assertNamed(long offset, String damage) {
+    private void assertNamed(long offset, boolean mayBeAmbiguous, String damage) {
         Result result = verify();
-        assertEquals(List.of(0, 2), result.intact(), () -> damage + ": " + result);
+        assertEquals(result.isAmbiguous() ? List.of() : List.of(0, 2), result.intact(), () -> damage + ": " + result);
+        assertTrue(!result.isAmbiguous() || mayBeAmbiguous, () -> damage + ": " + result);
         // A shifted batch can be blamed on its neighbour.
         assertTrue(result.findings().stream().anyMatch(new Finding(1, Kind.CORRUPT, offset - 1, offset + 3)::overlaps),
             () -> damage + ": " + result);
@@ -60,7 +61,10 @@ final class DamagedReplicaTest extends ThreeReplicas {
                     changed[position] ^= (byte) (1 << bit);
                     Files.write(file, changed, StandardOpenOption.WRITE);
                     int offset = base + position * 3 / original.length * 2;
-                    assertNamed(offset, "bit " + bit + " of byte " + inBatch + " of batch " + offset);
+                    // A changed offset or length can look like compaction, and any leader epoch can be right.
+                    boolean mayBeAmbiguous = inBatch < 16 && (isCompacted || inBatch >= 12);
+                    assertNamed(offset, mayBeAmbiguous,
+                        "bit " + bit + " of byte " + inBatch + " of batch " + offset);
                 }
             }
             Files.write(file, original);
@@ -88,13 +92,14 @@ final class DamagedReplicaTest extends ThreeReplicas {
         int batch = original.length / 3;
         for (int change : List.of(-batch, -10, 5, 4096)) {
             bad.whileStopped(() -> Files.write(file, Arrays.copyOf(original, original.length + change)));
-            assertNamed(10, change + " bytes");
+            assertNamed(10, isCompacted && change == -batch, change + " bytes");
         }
         bad.whileStopped(() -> Files.write(Files.write(file, original),
             Arrays.copyOfRange(original, 2 * batch, 3 * batch), StandardOpenOption.APPEND));
-        assertNamed(12, "a repeated batch");
+        assertNamed(12, false, "a repeated batch");
         bad.whileStopped(() -> Files.delete(file));
-        assertFindings(new Finding(1, Kind.MISSING, 6, 12));
+        assertNamed(8, isCompacted, "a lost segment");
+        assertTrue(verify().findings().contains(new Finding(1, Kind.MISSING, 6, 12)));
     }
 
     @Test
@@ -107,14 +112,16 @@ final class DamagedReplicaTest extends ThreeReplicas {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void majorityDecidesBetweenValidBatches(boolean isCompacted) throws IOException {
+    void majorityDoesNotDecideBetweenValidBatches(boolean isCompacted) throws IOException {
         cleanup = isCompacted ? COMPACTED : cleanup;
         DiskReplica leader = replicas.get(0);
         leader.log.truncateTo(16);
         leader.log.appendAsFollower(
             MemoryRecords.withRecords(16, Compression.NONE, 0, record(26, "v"), record(27, "other")), 0);
         leader.log.updateHighWatermark(18);
-        assertFindings(new Finding(0, Kind.DIFFERENT, 16, 18));
+        assertFindings(new Finding(0, Kind.DIFFERENT, 16, 18), new Finding(1, Kind.CONTRADICTED, 16, 18),
+            new Finding(2, Kind.CONTRADICTED, 16, 18));
+        assertEquals(List.of(), verify().intact());
         assigned = List.of(0, 1);
         assertEquals(List.of(), verify().intact());
     }
@@ -132,15 +139,46 @@ final class DamagedReplicaTest extends ThreeReplicas {
     }
 
     @Test
+    void markerDecidesBetweenTransactionIndexes() throws IOException {
+        appendInTransaction(7, record("a", "committed"));
+        endTransaction(7, true);
+        appendInTransaction(7, record("a", "aborted"));
+        endTransaction(7, false);
+        byte[] index = Files.readAllBytes(bad.file(12, ".txnindex"));
+        index[Damage.FIRST_OFFSET_BYTE] = 18;
+        bad.whileStopped(() -> Files.write(bad.file(12, ".txnindex"), index));
+        assertFindings(new Finding(1, Kind.NOT_COMMITTED, 18, 19));
+        assigned = List.of(1);
+        assertFindings(new Finding(1, Kind.NOT_COMMITTED, 18, 19));
+    }
+
+    @Test
+    void indexThatMisleadsOnlySomeFetchesIsFound() throws IOException {
+        for (int transaction = 0; transaction < 2; transaction++) {
+            appendInTransaction(7, record("a", "aborted"));
+            endTransaction(7, false);
+            roll();
+        }
+        byte[] index = Files.readAllBytes(bad.file(20, ".txnindex"));
+        index[Damage.FIRST_OFFSET_BYTE] = 19;
+        bad.whileStopped(() -> Files.write(bad.file(20, ".txnindex"), index));
+        assertFindings(new Finding(1, Kind.NOT_ABORTED, 20, 21));
+    }
+
+    @Test
     void lostStartIsFoundUnlessRetentionExplainsIt() throws IOException {
         bad.whileStopped(() -> Files.delete(bad.file(0, ".log")));
-        cleanup = new Target.Cleanup(false, DAY_MS, 1 << 20, 0, false);
-        assertFindings(new Finding(1, Kind.MISSING_START, 0, 6));
-        cleanup = new Target.Cleanup(false, DAY_MS, bad.log.size(), 0, false);
+        cleanup = new Target.Cleanup(false, DAY_MS, 1 << 20, false);
+        assertFindings(new Finding(0, Kind.EXTRA, 0, 6), new Finding(1, Kind.MISSING_START, 0, 6),
+            new Finding(2, Kind.EXTRA, 0, 6));
+        cleanup = new Target.Cleanup(false, DAY_MS, bad.log.size() * 3 / 2, false);
+        assertTrue(verify().names(1));
+        cleanup = new Target.Cleanup(false, DAY_MS, bad.log.size(), false);
         assertFindings();
-        cleanup = new Target.Cleanup(false, -1, -1, 0, true);
+        cleanup = new Target.Cleanup(false, -1, -1, true);
         assertFindings();
-        cleanup = new Target.Cleanup(false, DAY_MS, -1, 0, false);
+        assertEquals(List.of(0, 2), verify().intact());
+        cleanup = new Target.Cleanup(false, DAY_MS, -1, false);
         time.sleep(DAY_MS);
         assertFindings();
     }
@@ -162,7 +200,7 @@ final class DamagedReplicaTest extends ThreeReplicas {
             Result result = verify();
             assertEquals(List.of(), result.findings());
             assertEquals(Set.of(1), result.unchecked().keySet());
-            assertEquals(List.of(0, 2), result.intact());
+            assertEquals(List.of(), result.intact());
         }
         assertEquals(Set.of(1, 2), verify(List.of(0)).unchecked().keySet());
     }

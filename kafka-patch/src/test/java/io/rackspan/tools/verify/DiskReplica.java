@@ -13,6 +13,7 @@ import org.apache.kafka.storage.internals.log.FetchDataInfo;
 import org.apache.kafka.storage.internals.log.LogConfig;
 import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 import org.apache.kafka.storage.internals.log.LogFileUtils;
+import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
 import org.apache.kafka.storage.internals.log.LogToClean;
 import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
 import org.apache.kafka.storage.internals.log.SkimpyOffsetMap;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.function.Executable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
@@ -34,6 +36,9 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 final class DiskReplica implements Replica {
 
     static final long TOMBSTONE_MS = 1000;
+
+    private static final Map<String, Object> SETTINGS =
+        Map.of("segment.index.bytes", 12_000, "index.interval.bytes", 100, "delete.retention.ms", TOMBSTONE_MS);
 
     UnifiedLog log;
     int responseBytes = Integer.MAX_VALUE;
@@ -50,8 +55,7 @@ final class DiskReplica implements Replica {
     }
 
     private void load() throws IOException {
-        LogConfig config = new LogConfig(
-            Map.of("segment.index.bytes", 12_000, "index.interval.bytes", 100, "delete.retention.ms", TOMBSTONE_MS));
+        LogConfig config = new LogConfig(SETTINGS);
         log = UnifiedLog.create(folder.toFile(), config, 0, 0, time.scheduler, new BrokerTopicStats(), time, 60_000,
             new ProducerStateManagerConfig(600_000, false), 600_000, new LogDirFailureChannel(1), true,
             Optional.empty());
@@ -60,9 +64,16 @@ final class DiskReplica implements Replica {
 
     /** Changes the files after a clean shutdown. */
     void whileStopped(Executable change) throws IOException {
+        createIndexes();
         log.close();
         assertDoesNotThrow(change);
         load();
+    }
+
+    /** Kafka creates the index files of an empty segment late, and logs their absence. */
+    private void createIndexes() throws IOException {
+        log.activeSegment().offsetIndex();
+        log.activeSegment().timeIndex();
     }
 
     Path file(long baseOffset, String suffix) {
@@ -76,6 +87,33 @@ final class DiskReplica implements Replica {
                 new Throttler(Double.MAX_VALUE, Long.MAX_VALUE, "cleaner", "bytes", time), time, __ -> { })
                 .clean(new LogToClean(log, log.logStartOffset(), end, false));
         }
+    }
+
+    void applyRetention(Target.Cleanup cleanup) throws IOException {
+        Map<String, Object> settings = new HashMap<>(SETTINGS);
+        settings.putAll(Map.of("retention.ms", cleanup.retentionMs(), "retention.bytes", cleanup.retentionBytes()));
+        log.updateConfig(new LogConfig(settings));
+        log.deleteOldSegments();
+    }
+
+    /** Replaces the log from an offset on by the leader's batches, in segments of ten. */
+    void copy(DiskReplica leader, long from) throws IOException {
+        if (from <= Math.max(start(), leader.start())) {
+            createIndexes();
+            var first = (MemoryRecords) leader.fetch(leader.start(), 1, IsolationLevel.READ_UNCOMMITTED).records();
+            log.truncateFullyAndStartAt(Math.min(leader.start(), first.firstBatch().baseOffset()), Optional.empty());
+        } else {
+            log.truncateTo(from);
+        }
+        for (int batches = 1; end() < leader.end(); batches++) {
+            log.appendAsFollower((MemoryRecords) leader.fetch(end(), 1, IsolationLevel.READ_UNCOMMITTED).records(),
+                Integer.MAX_VALUE);
+            if (batches % 10 == 0 || end() == leader.end()) {
+                log.roll();
+            }
+        }
+        log.updateHighWatermark(end());
+        log.maybeIncrementLogStartOffset(leader.start(), LogStartOffsetIncrementReason.LeaderOffsetIncremented);
     }
 
     @Override
@@ -104,6 +142,7 @@ final class DiskReplica implements Replica {
                 file.readInto(bytes, 0);
             }
             return data.setHighWatermark(log.highWatermark()).setRecords(MemoryRecords.readableRecords(bytes))
+                .setLastStableOffset(log.lastStableOffset())
                 .setAbortedTransactions(read.abortedTransactions.orElse(null));
         } catch (RuntimeException e) {
             return data.setErrorCode(Errors.forException(e).code()).setHighWatermark(-1);

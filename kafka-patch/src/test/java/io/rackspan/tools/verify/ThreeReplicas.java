@@ -23,17 +23,18 @@ import java.util.Map;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-/** The real logs of one partition on brokers 0 to 2. Broker 0 leads. */
+/** The real logs of one partition on brokers 0 to 2. Broker 0 leads at first. */
 abstract class ThreeReplicas {
 
     static final int TIMEOUT_MS = 1000;
-    static final Target.Cleanup COMPACTED = new Target.Cleanup(true, -1, -1, DiskReplica.TOMBSTONE_MS, false);
+    static final Target.Cleanup COMPACTED = new Target.Cleanup(true, -1, -1, false);
 
     final MockTime time = new MockTime(1_700_000_000_000L, 0);
     final List<DiskReplica> replicas = new ArrayList<>();
     List<Integer> assigned = List.of(0, 1, 2);
-    Target.Cleanup cleanup = new Target.Cleanup(false, -1, -1, 0, false);
-    int maxKeys = MissingKeys.MAX_KEYS;
+    Target.Cleanup cleanup = new Target.Cleanup(false, -1, -1, false);
+    int maxKeys = 100_000;
+    int leader;
 
     private final Backoff lagging = new Backoff(time);
 
@@ -54,7 +55,8 @@ abstract class ThreeReplicas {
     }
 
     Result verify(List<Integer> isr) {
-        Target target = new Target(new TopicIdPartition(Uuid.ONE_UUID, 0, "orders"), 0, assigned, isr, cleanup, 1000);
+        Target target =
+            new Target(new TopicIdPartition(Uuid.ONE_UUID, 0, "orders"), leader, assigned, isr, cleanup, 1000);
         return new PartitionCheck(target, replicas::get, new PartitionCheck.Shared(time, TIMEOUT_MS, maxKeys, lagging))
             .run();
     }

@@ -43,7 +43,8 @@ final class VerifierTest {
     private static Verifier verifierOf(Node node, int timeoutMs) {
         var config = new AdminClientConfig(Map.of("bootstrap.servers", node.host() + ":" + node.port()));
         return new Verifier(Map.of(node.id(), node),
-            () -> ClientUtils.createChannelBuilder(config, Time.SYSTEM, new LogContext()), timeoutMs, Long.MAX_VALUE);
+            () -> ClientUtils.createChannelBuilder(config, Time.SYSTEM, new LogContext()), timeoutMs, Long.MAX_VALUE,
+            1000);
     }
 
     /** A wait for each partition would take 500 s. */

@@ -34,6 +34,7 @@ import java.util.concurrent.ExecutionException;
 final class VerifyVerb implements Verb {
 
     private static final int DEFAULT_TIMEOUT_MS = 10_000;
+    private static final int DEFAULT_MAX_KEYS = 100_000;
     private static final int TOPICS_PER_REQUEST = 500;
 
     @Override
@@ -55,6 +56,9 @@ final class VerifyVerb implements Verb {
             .help("Read at most this many bytes per second from all brokers together (default: no limit).");
         parser.addArgument("--was-compacted").action(Arguments.storeTrue())
             .help("Allow for compaction in the topics given with --topic, whatever their cleanup.policy is now.");
+        parser.addArgument("--max-keys").metavar("N").type(Integer.class).setDefault(DEFAULT_MAX_KEYS)
+            .help("Track at most this many keys for each compacted partition, and compare a random share if its "
+                + "replicas differ in more (default: " + DEFAULT_MAX_KEYS + ").");
     }
 
     @Override
@@ -62,6 +66,10 @@ final class VerifyVerb implements Verb {
         long throttle = call.options().getLong("throttle");
         if (throttle <= 0) {
             throw new UsageException("--throttle must be positive, but is " + throttle + ". Omit it for no limit.");
+        }
+        int maxKeys = call.options().getInt("max_keys");
+        if (maxKeys <= 0) {
+            throw new UsageException("--max-keys must be positive, but is " + maxKeys + ".");
         }
         if (call.list("topic").isEmpty()
             && (call.options().get("partition") != null || call.options().getBoolean("was_compacted"))) {
@@ -75,7 +83,8 @@ final class VerifyVerb implements Verb {
         call.connection().routeToAny();
         List<Target> targets = targets(call.admin(), call, brokers);
         Verifier verifier = new Verifier(brokers,
-            () -> ClientUtils.createChannelBuilder(config, Time.SYSTEM, new LogContext()), timeoutMs, throttle);
+            () -> ClientUtils.createChannelBuilder(config, Time.SYSTEM, new LogContext()), timeoutMs, throttle,
+            maxKeys);
         verifier.skip(Ports.unreachable(brokers.values()));
         long began = Time.SYSTEM.hiResClockMs();
         List<Result> results = verifier.verify(targets, done -> System.err.println("Verified " + done + " of "

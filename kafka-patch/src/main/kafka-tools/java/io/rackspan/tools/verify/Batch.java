@@ -16,18 +16,25 @@ import java.util.Objects;
 /** A record batch with a valid checksum. It names none of Kafka's record classes, whose package depends on the base. */
 final class Batch {
 
-    /** How a replica presents a batch to a read_committed consumer. */
+    /** How a replica presents a batch to a read_committed consumer, which does not get undecided ones yet. */
     enum State { COMMITTED, ABORTED, UNDECIDED, MARKER }
 
     /** The hashes of a record's key and of its whole content. */
     record Entry(long key, int content, boolean isTombstone) { }
+
+    private static final short ABORT = 0;
 
     final long base;
     final long next;
     final long producerId;
     final long timestamp;
     final boolean isEmpty;
+    final boolean isTransactional;
+    final boolean isAbort;
     State state;
+
+    /** Where the transaction of an aborted batch begins, according to the replica's transaction index. */
+    long abortedFrom;
 
     private final ByteBuffer bytes;
     private final int leaderEpoch;
@@ -44,7 +51,9 @@ final class Batch {
         timestamp = batch.maxTimestamp();
         leaderEpoch = batch.partitionLeaderEpoch();
         isEmpty = Objects.equals(batch.countOrNull(), 0);
-        state = batch.isControlBatch() ? State.MARKER : batch.isTransactional() ? State.UNDECIDED : State.COMMITTED;
+        isTransactional = batch.isTransactional();
+        isAbort = batch.isControlBatch() && !isEmpty && markerType(batch.iterator().next().key()) == ABORT;
+        state = batch.isControlBatch() ? State.MARKER : State.UNDECIDED;
     }
 
     int size() {
@@ -78,6 +87,11 @@ final class Batch {
             }
         }
         return entries;
+    }
+
+    /** The key of a marker consists of a version and a type. */
+    private static short markerType(ByteBuffer key) {
+        return key.getShort(key.position() + Short.BYTES);
     }
 
     private static long crc(ByteBuffer field) {

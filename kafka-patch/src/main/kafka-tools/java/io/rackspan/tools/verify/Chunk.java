@@ -12,10 +12,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
-import java.util.Set;
 
 /** One fetch response: the valid batches at its start, and the bytes that follow them. */
 final class Chunk {
@@ -67,15 +67,18 @@ final class Chunk {
     private void decide(List<AbortedTransaction> transactions) {
         var ahead = new PriorityQueue<>(Comparator.comparingLong(AbortedTransaction::firstOffset));
         ahead.addAll(transactions);
-        Set<Long> aborting = new HashSet<>();
+        Map<Long, Long> aborting = new HashMap<>();
         for (Batch batch : batches) {
             while (!ahead.isEmpty() && ahead.peek().firstOffset() < batch.next) {
-                aborting.add(ahead.poll().producerId());
+                AbortedTransaction begun = ahead.poll();
+                aborting.put(begun.producerId(), begun.firstOffset());
             }
-            if (batch.state == Batch.State.MARKER) {
+            if (batch.isAbort) {
                 aborting.remove(batch.producerId);
             } else if (batch.state == Batch.State.UNDECIDED) {
-                batch.state = aborting.contains(batch.producerId) ? Batch.State.ABORTED : Batch.State.COMMITTED;
+                Long firstOffset = batch.isTransactional ? aborting.get(batch.producerId) : null;
+                batch.state = firstOffset == null ? Batch.State.COMMITTED : Batch.State.ABORTED;
+                batch.abortedFrom = firstOffset == null ? -1 : firstOffset;
             }
         }
     }

@@ -12,19 +12,36 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /** One pass over the replicas of a partition, in steps within which each replica has either one batch or none. */
-record Comparison(Target target, List<ReplicaReader> readers, Findings findings, MissingKeys keys, long nowMs) {
+final class Comparison {
 
-    void run(long end) {
+    private final boolean isCompacted;
+    private final List<ReplicaReader> readers;
+    private final Findings findings;
+    private final MissingKeys keys;
+    private final AbortedRanges aborted;
+    private final Transactions transactions;
+    private final LogStarts starts;
+
+    Comparison(Target target, List<ReplicaReader> readers, Findings findings, MissingKeys keys, AbortedRanges aborted,
+               long nowMs) {
+        this.readers = readers;
+        this.findings = findings;
+        this.keys = keys;
+        this.aborted = aborted;
+        isCompacted = target.cleanup().isCompacted();
+        transactions = new Transactions(isCompacted, findings, aborted);
+        starts = new LogStarts(target, readers, nowMs);
+    }
+
+    /** Adds the findings, and returns the replicas that may be damaged without one. */
+    Set<Integer> run(long end, Map<Integer, Long> stableOffsets) {
         long from = readers.stream().mapToLong(reader -> reader.start).min().orElse(end);
         while (from < end) {
             from = step(from, end);
         }
-        for (ReplicaReader reader : readers) {
-            reader.advanceTo(end); // Finds stray bytes behind the last batch.
-            if (target.cleanup().mayHaveLeft(reader.size())) {
-                findings.remove(reader.broker, Kind.MISSING_START);
-            }
-        }
+        readers.forEach(reader -> reader.advanceTo(end)); // Finds stray bytes behind the last batch.
+        transactions.finish(stableOffsets);
+        return starts.finish(findings);
     }
 
     private long step(long from, long end) {
@@ -34,7 +51,7 @@ record Comparison(Target target, List<ReplicaReader> readers, Findings findings,
             reader.advanceTo(from);
             Batch head = reader.head();
             if (from < reader.skippedTo()) {
-                to = Math.min(to, reader.skippedTo());
+                to = Math.min(to, from < reader.start ? reader.start : reader.skippedTo());
             } else if (head != null && head.base <= from) {
                 holders.add(reader);
                 to = Math.min(to, head.next);
@@ -42,75 +59,72 @@ record Comparison(Target target, List<ReplicaReader> readers, Findings findings,
                 to = Math.min(to, head.base);
             }
         }
-        if (holders.size() < readers.size() || !keys.isEmpty() || !areIdentical(holders)) {
-            compare(holders, from, to);
-        }
+        compare(holders, holders.size() == readers.size() ? List.of() : lacking(holders, from), from, to);
         return to;
     }
 
-    private static boolean areIdentical(List<ReplicaReader> holders) {
+    /** The replicas that do not have an offset, although neither retention nor known damage explains that. */
+    private List<ReplicaReader> lacking(List<ReplicaReader> holders, long offset) {
+        List<ReplicaReader> lacking = new ArrayList<>();
+        for (ReplicaReader reader : readers) {
+            boolean isRequired = offset < reader.start
+                ? !holders.isEmpty() && starts.observe(reader, holders.get(0).head(), offset)
+                : offset >= reader.skippedTo();
+            if (isRequired && !holders.contains(reader)) {
+                lacking.add(reader);
+            }
+        }
+        return lacking;
+    }
+
+    private void compare(List<ReplicaReader> holders, List<ReplicaReader> lacking, long from, long to) {
+        boolean areCopies = areCopies(holders);
+        if (!areCopies) {
+            reportContradictions(holders, from, to);
+        }
+        transactions.observe(holders, lacking, from, to);
+        if (!isCompacted) {
+            lacking.forEach(reader -> findings.add(reader.broker, Kind.MISSING, from, to));
+        } else if (!(areCopies && lacking.isEmpty() && keys.isEmpty())
+            && (any(holders, State.COMMITTED) || !any(holders, State.ABORTED) && any(holders, State.UNDECIDED))) {
+            compareKeys(holders, lacking, areCopies, from, to);
+        }
+    }
+
+    private static boolean areCopies(List<ReplicaReader> holders) {
         for (ReplicaReader holder : holders) {
-            Batch first = holders.get(0).head();
-            if (!first.isCopyOf(holder.head()) || first.state != holder.head().state) {
+            if (!holders.get(0).head().isCopyOf(holder.head())) {
                 return false;
             }
         }
         return true;
     }
 
-    private void compare(List<ReplicaReader> holders, long from, long to) {
-        boolean areIdentical = areIdentical(holders);
-        boolean agree = areIdentical || vote(holders, from, to);
-        List<ReplicaReader> lacking =
-            readers.stream().filter(reader -> !holders.contains(reader) && mustHave(reader, holders, from)).toList();
-        if (!target.cleanup().isCompacted()) {
-            lacking.forEach(reader ->
-                findings.add(reader.broker, from < reader.start ? Kind.MISSING_START : Kind.MISSING, from, to));
-        } else if (!holders.isEmpty() && !any(holders, State.ABORTED) && !any(holders, State.MARKER)) {
-            compareKeys(holders, lacking, areIdentical, agree && !any(holders, State.UNDECIDED), from, to);
-        }
-    }
-
-    /** Reports each replica that contradicts at least as many others as support it. True if there is none. */
-    private boolean vote(List<ReplicaReader> holders, long from, long to) {
-        boolean agree = true;
+    /** Names both sides. A majority proves nothing, because followers copy a damaged leader. */
+    private void reportContradictions(List<ReplicaReader> holders, long from, long to) {
         for (ReplicaReader own : holders) {
-            long support = votes(own, holders);
-            if (holders.stream().anyMatch(other -> !match(own, other) && votes(other, holders) >= support)) {
-                findings.add(own.broker, Kind.DIFFERENT, from, to);
-                agree = false;
-            } else if (own.head().state == State.COMMITTED && !own.head().isEmpty
-                && holders.stream().anyMatch(other -> other.head().state == State.ABORTED && match(own, other))) {
-                findings.add(own.broker, Kind.NOT_ABORTED, from, to);
+            long support = holders.stream().filter(other -> match(own, other)).count();
+            if (support < holders.size()) {
+                findings.add(own.broker, 2 * support > holders.size() ? Kind.CONTRADICTED : Kind.DIFFERENT, from, to);
             }
         }
-        return agree;
-    }
-
-    private long votes(ReplicaReader own, List<ReplicaReader> holders) {
-        return holders.stream().filter(other -> match(own, other)).count();
     }
 
     private boolean match(ReplicaReader a, ReplicaReader b) {
-        return a.head().isCopyOf(b.head()) || target.cleanup().isCompacted() && a.head().hasSameOrigin(b.head());
+        return a.head().isCopyOf(b.head()) || isCompacted && a.head().hasSameOrigin(b.head());
     }
 
     private static boolean any(List<ReplicaReader> holders, State state) {
         return holders.stream().anyMatch(holder -> holder.head().state == state);
     }
 
-    /** Followers adopt the leader's log start, so only retention lets a log start later than the leader's. */
-    private boolean mustHave(ReplicaReader reader, List<ReplicaReader> holders, long offset) {
-        return offset >= reader.skippedTo() || offset < reader.start && holders.stream().anyMatch(holder ->
-            holder.broker == target.leader() && !target.cleanup().mayHaveExpired(nowMs - holder.head().timestamp));
-    }
-
-    /** @param areRequired false if the records can replace earlier ones, but need not be in every replica */
-    private void compareKeys(List<ReplicaReader> holders, List<ReplicaReader> lacking, boolean areIdentical,
-                             boolean areRequired, long from, long to) {
+    private void compareKeys(List<ReplicaReader> holders, List<ReplicaReader> lacking, boolean areCopies, long from,
+                             long to) {
         TreeMap<Long, Batch.Entry> all = new TreeMap<>();
-        holders.stream().limit(areIdentical ? 1 : holders.size()).forEach(each -> all.putAll(each.head().entries()));
-        boolean isOld = nowMs - holders.get(0).head().timestamp > target.cleanup().tombstoneMs();
+        holders.stream().limit(areCopies ? 1 : holders.size()).forEach(each -> all.putAll(each.head().entries()));
+        Batch batch = holders.get(0).head();
+        boolean isAborted = batch.isTransactional && aborted.contains(batch.producerId, from);
+        boolean isCommitted = any(holders, State.COMMITTED);
         Set<Integer> with = new HashSet<>();
         Set<Integer> without = new HashSet<>();
         for (Map.Entry<Long, Batch.Entry> record : all.subMap(from, to).entrySet()) {
@@ -118,10 +132,16 @@ record Comparison(Target target, List<ReplicaReader> readers, Findings findings,
             without.clear();
             lacking.forEach(reader -> without.add(reader.broker));
             for (ReplicaReader holder : holders) {
-                boolean has = areIdentical || holder.head().entries().containsKey(record.getKey());
+                boolean has = areCopies || holder.head().entries().containsKey(record.getKey());
                 (has ? with : without).add(holder.broker);
+                if (has && isAborted && holder.head().state == State.COMMITTED) {
+                    keys.observeNotAborted(record.getKey(), record.getValue(), holder.broker);
+                }
             }
-            keys.observe(record.getKey(), record.getValue(), with, areRequired ? without : Set.of(), isOld);
+            // An undecided record replaces nothing yet, but every replica must have it.
+            if (!isAborted && (isCommitted || !without.isEmpty())) {
+                keys.observe(record.getKey(), record.getValue(), with, without);
+            }
         }
     }
 }

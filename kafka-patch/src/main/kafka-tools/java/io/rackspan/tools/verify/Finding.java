@@ -3,16 +3,19 @@ package io.rackspan.tools.verify;
 
 import java.util.Locale;
 
-/** Damage in one replica, from one offset up to, but not including, another. */
+/** Damage or a difference in one replica, from one offset up to, but not including, another. */
 public record Finding(int broker, Kind kind, long from, long to) {
 
     public enum Kind {
         CORRUPT("has a wrong checksum, length or offset, or stray bytes"),
         MISSING("lacks records"),
         MISSING_START("lacks its oldest records, which have not expired"),
-        DIFFERENT("differs from other replicas"),
+        MISSING_MARKER("lacks the marker that ends a transaction"),
         NOT_ABORTED("serves aborted records as committed"),
-        EXTRA("has records that most replicas lack, so it may have missed their tombstones");
+        NOT_COMMITTED("hides committed records as aborted"),
+        DIFFERENT("differs from other replicas"),
+        CONTRADICTED("agrees with most replicas, which can all be copies of a damaged one"),
+        EXTRA("has records that other replicas have either lost or rightly removed");
 
         private final String text;
 
@@ -25,6 +28,11 @@ public record Finding(int broker, Kind kind, long from, long to) {
             return text;
         }
 
+        /** True if the logs do not show which side of the difference is right. */
+        boolean isAmbiguous() {
+            return this == DIFFERENT || this == CONTRADICTED || this == EXTRA;
+        }
+
         @Override
         public String toString() {
             return name().toLowerCase(Locale.ROOT).replace('_', '-');
@@ -33,5 +41,9 @@ public record Finding(int broker, Kind kind, long from, long to) {
 
     boolean overlaps(Finding other) {
         return broker == other.broker && from < other.to && other.from < to;
+    }
+
+    boolean confirms(Finding earlier) {
+        return kind == earlier.kind && overlaps(earlier);
     }
 }

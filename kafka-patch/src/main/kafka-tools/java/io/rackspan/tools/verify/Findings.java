@@ -16,19 +16,23 @@ final class Findings {
 
     private final Map<Group, List<Finding>> groups = new HashMap<>();
 
-    /** Add the ranges of one replica and kind in ascending order. */
     void add(int broker, Finding.Kind kind, long from, long to) {
         List<Finding> ranges = groups.computeIfAbsent(new Group(broker, kind), __ -> new ArrayList<>());
-        int last = ranges.size() - 1;
-        if (last >= 0 && (ranges.get(last).to() >= from || ranges.size() == MAX_RANGES)) {
-            ranges.set(last, new Finding(broker, kind, ranges.get(last).from(), to));
-        } else {
-            ranges.add(new Finding(broker, kind, from, to));
+        int position = ranges.size();
+        while (position > 0 && ranges.get(position - 1).from() > from) {
+            position--;
         }
-    }
-
-    void remove(int broker, Finding.Kind kind) {
-        groups.remove(new Group(broker, kind));
+        ranges.add(position, new Finding(broker, kind, from, to));
+        int next = Math.max(1, position);
+        while (next < ranges.size()) {
+            Finding previous = ranges.get(next - 1);
+            if (previous.to() >= ranges.get(next).from() || next == MAX_RANGES) {
+                long end = Math.max(previous.to(), ranges.remove(next).to());
+                ranges.set(next - 1, new Finding(broker, kind, previous.from(), end));
+            } else {
+                next++;
+            }
+        }
     }
 
     List<Finding> all() {

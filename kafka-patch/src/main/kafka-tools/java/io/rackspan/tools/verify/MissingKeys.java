@@ -12,6 +12,11 @@ import java.util.concurrent.ThreadLocalRandom;
  * Tells lost records from compacted ones. A replica may lack a record if its key has a later one, and a tombstone if
  * the replica has no earlier record of that key.
  *
+ * <p>Any other difference has two explanations. The replica has lost the record, or it has rightly removed the record,
+ * because of a tombstone or an abort that the holders have lost. Neither the number of holders nor the record's age
+ * decides that: followers copy a damaged leader, and producers choose the timestamps. Both sides are therefore named,
+ * unless the replica is seen to have replaced the record with an aborted one.
+ *
  * <p>The cleaners run during the check, so a loss takes three passes to prove. The first finds the records that a
  * replica lacks. The second reads up to a newer high watermark, and thus meets any record that had replaced them,
  * unless the replicas that had them were compacted meanwhile. The third shows that those replicas still have them.
@@ -19,7 +24,6 @@ import java.util.concurrent.ThreadLocalRandom;
 final class MissingKeys {
 
     static final int PASSES = 3;
-    static final int MAX_KEYS = 100_000;
 
     /** The latest record of a key, which some replicas lack. */
     private static final class Suspect {
@@ -27,7 +31,7 @@ final class MissingKeys {
         private Set<Integer> lacking;
         private Set<Integer> holders;
         private Set<Integer> withEarlier = Set.of();
-        private boolean isOld;
+        private Set<Integer> withAborted = Set.of();
         private int pass;
     }
 
@@ -51,19 +55,14 @@ final class MissingKeys {
         return sampleBits > 0;
     }
 
-    /**
-     * Call it in offset order for the records that are not aborted.
-     *
-     * @param isOld true if a later tombstone can have expired by now
-     */
-    void observe(long offset, Batch.Entry entry, Set<Integer> holders, Set<Integer> lacking, boolean isOld) {
+    /** Call it in offset order for the records that are not aborted. */
+    void observe(long offset, Batch.Entry entry, Set<Integer> holders, Set<Integer> lacking) {
         Suspect known = suspects.get(entry.key());
         if (pass == 0 && !lacking.isEmpty() && isTracked(entry.key())) {
             Suspect suspect = new Suspect();
             suspect.offset = offset;
             suspect.lacking = Set.copyOf(lacking);
             suspect.holders = Set.copyOf(holders);
-            suspect.isOld = isOld && !entry.isTombstone();
             suspects.put(entry.key(), suspect);
             while (suspects.size() > maxKeys) {
                 sampleBits++;
@@ -72,14 +71,26 @@ final class MissingKeys {
         } else if (known != null && offset > known.offset) {
             suspects.remove(entry.key());
         } else if (known != null && offset < known.offset) {
-            Set<Integer> all = new HashSet<>(known.withEarlier);
-            all.addAll(holders);
-            known.withEarlier = Set.copyOf(all);
+            known.withEarlier = union(known.withEarlier, holders);
         } else if (known != null) {
             known.lacking = Set.copyOf(known.lacking.stream().filter(lacking::contains)
                 .filter(broker -> !entry.isTombstone() || known.withEarlier.contains(broker)).toList());
             known.pass = pass;
         }
+    }
+
+    /** Call it for an aborted record that a replica serves as committed. Its cleaner removes the key's earlier ones. */
+    void observeNotAborted(long offset, Batch.Entry entry, int broker) {
+        Suspect known = suspects.get(entry.key());
+        if (known != null && offset > known.offset) {
+            known.withAborted = union(known.withAborted, Set.of(broker));
+        }
+    }
+
+    private static Set<Integer> union(Set<Integer> some, Set<Integer> others) {
+        Set<Integer> all = new HashSet<>(some);
+        all.addAll(others);
+        return Set.copyOf(all);
     }
 
     /** @param unchecked the replicas that were not read completely, and may have later records */
@@ -94,7 +105,7 @@ final class MissingKeys {
         Findings findings = new Findings();
         suspects.values().stream().sorted(Comparator.comparingLong(suspect -> suspect.offset)).forEach(lost -> {
             lost.lacking.forEach(broker -> findings.add(broker, Finding.Kind.MISSING, lost.offset, lost.offset + 1));
-            if (lost.isOld && lost.holders.size() < lost.lacking.size()) {
+            if (!lost.withAborted.containsAll(lost.lacking)) {
                 lost.holders.forEach(broker -> findings.add(broker, Finding.Kind.EXTRA, lost.offset, lost.offset + 1));
             }
         });

@@ -9,8 +9,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
@@ -27,8 +29,11 @@ final class PartitionCheck {
     private final Target target;
     private final IntFunction<Replica> replicas;
     private final Shared shared;
-    private final MissingKeys keys;
+    private final AbortedRanges aborted = new AbortedRanges();
+    private final Set<Integer> doubted = new HashSet<>();
+    private final Map<Integer, Long> stableOffsets = new HashMap<>();
     private final SortedMap<Integer, String> unchecked = new TreeMap<>();
+    private MissingKeys keys;
 
     PartitionCheck(Target target, IntFunction<Replica> replicas, Shared shared) {
         this.target = target;
@@ -44,13 +49,18 @@ final class PartitionCheck {
             }
         }
         List<Finding> found = pass();
+        if (!aborted.isEmpty() && !(found.isEmpty() && keys.isEmpty())) { // Aborted records have counted as committed.
+            keys = new MissingKeys(shared.maxKeys);
+            found = pass();
+        }
         for (int done = 1; done < MissingKeys.PASSES && (done == 1 && !found.isEmpty() || !keys.isEmpty()); done++) {
             List<Finding> earlier = found;
-            found = pass().stream().filter(finding -> earlier.stream().anyMatch(finding::overlaps)).toList();
+            found = pass().stream().filter(finding -> earlier.stream().anyMatch(finding::confirms)).toList();
         }
         List<Finding> all = Stream.concat(found.stream(), keys.findings().all().stream())
-            .sorted(Comparator.comparingInt(Finding::broker).thenComparingLong(Finding::from)).toList();
-        return new Result(target, all, unchecked, keys.isSampled());
+            .sorted(Comparator.comparingInt(Finding::broker).thenComparingLong(Finding::from)
+                .thenComparing(Finding::kind)).toList();
+        return new Result(target, all, doubted, unchecked, keys.isSampled());
     }
 
     private List<Finding> pass() {
@@ -60,11 +70,14 @@ final class PartitionCheck {
             forEachAvailable(broker -> watermarks.put(broker, replicas.apply(broker).end()));
         }
         long end = watermarks.values().stream().max(Long::compare).orElse(0L);
+        Map<Integer, Long> stableBeforeEnd = Map.copyOf(stableOffsets);
         Findings findings = new Findings();
         List<ReplicaReader> readers = new ArrayList<>();
         forEachAvailable(broker -> awaitHighWatermark(broker, watermarks.get(broker), end));
         forEachAvailable(id -> readers.add(new ReplicaReader(target, id, replicas.apply(id), end, findings)));
-        new Comparison(target, readers, findings, keys, shared.time.milliseconds()).run(end);
+        doubted.addAll(new Comparison(target, readers, findings, keys, aborted, shared.time.milliseconds())
+            .run(end, stableBeforeEnd));
+        findings.all().forEach(finding -> doubted.add(finding.broker()));
         readers.stream().filter(reader -> reader.failure() != null)
             .forEach(reader -> unchecked.put(reader.broker, reader.failure()));
         keys.endPass(unchecked.keySet());
@@ -87,10 +100,11 @@ final class PartitionCheck {
         }
     }
 
-    /** Returns -1 if the end of the log cannot be read, which the pass then runs into too. */
+    /** Also notes the last stable offset. Returns -1 if the end of the log cannot be read, as the pass will find. */
     private long highWatermark(int broker) throws IOException {
         Replica replica = replicas.apply(broker);
         var response = replica.fetch(replica.end(), 1, IsolationLevel.READ_UNCOMMITTED);
+        stableOffsets.put(broker, response.lastStableOffset());
         return response.errorCode() == Errors.NONE.code() ? response.highWatermark() : -1;
     }
 

@@ -70,9 +70,21 @@ final class ReplicaReader {
         return skippedTo;
     }
 
-    /** The size of the log, or Long.MAX_VALUE if a part was skipped. */
+    /** The size of the batches that were read. */
     long size() {
-        return skippedTo == start ? bytes : Long.MAX_VALUE;
+        return bytes;
+    }
+
+    /** The size of the log including the records above the high watermark, or infinity if there is no estimate. */
+    double estimateFullSize() {
+        try {
+            long offsets = replica.end() - start;
+            boolean isKnown = skippedTo == start && (start < end || offsets == 0);
+            return isKnown ? (double) bytes * offsets / Math.max(1, end - start) : Double.POSITIVE_INFINITY;
+        } catch (IOException e) {
+            failure = e.getMessage();
+            return Double.POSITIVE_INFINITY;
+        }
     }
 
     /** The reason why the replica was not read to the end, or null. */

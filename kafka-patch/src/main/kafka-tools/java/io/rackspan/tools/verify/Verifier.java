@@ -44,11 +44,15 @@ public final class Verifier {
     private final PartitionCheck.Shared shared;
     private final Throttler throttler;
 
-    /** @param timeoutMs the limit for a response, and for a follower to reach the high watermark */
-    public Verifier(Map<Integer, Node> brokers, Supplier<ChannelBuilder> channels, int timeoutMs, long bytesPerSecond) {
+    /**
+     * @param timeoutMs the limit for a response, and for a follower to reach the high watermark
+     * @param maxKeys the limit for the keys of a partition that only some replicas have at an offset
+     */
+    public Verifier(Map<Integer, Node> brokers, Supplier<ChannelBuilder> channels, int timeoutMs, long bytesPerSecond,
+                    int maxKeys) {
         this.brokers = brokers;
         this.channels = channels;
-        shared = new PartitionCheck.Shared(time, timeoutMs, MissingKeys.MAX_KEYS, new Backoff(time));
+        shared = new PartitionCheck.Shared(time, timeoutMs, maxKeys, new Backoff(time));
         throttler = new Throttler(bytesPerSecond, 0, "verify-io", "bytes", time);
     }
 
