@@ -195,7 +195,7 @@ final class Fetcher {
         Optional<Integer> currentEpoch = world.isBroken(Rule.FETCH_LEADER_EPOCH) ? Optional.empty() : Optional.of(request.leaderEpoch);
         LogReadInfo read = ElectableKnockout.proposing(world, partition, request.follower, () -> partition.fetchRecords(
             new FetchParams(request.follower, brokerEpoch, 0, 0, ALL, FetchIsolation.LOG_END, Optional.empty()),
-            new FetchRequest.PartitionData(world.controller.topicId(), request.offset, request.logStart, request.records, currentEpoch, request.lastEpoch),
+            new FetchRequest.PartitionData(world.controller.topicId(), request.offset, request.logStart, ALL, currentEpoch, request.lastEpoch),
             world.time.milliseconds(), request.records, true, acknowledge));
         from.writes.moveHighWatermark();
         if (world.isBroken(Rule.QUORUM_MEMBERS) || world.isBroken(Rule.QUORUM_PROPOSED) || world.isBroken(Rule.QUORUM_EMPTYING))
