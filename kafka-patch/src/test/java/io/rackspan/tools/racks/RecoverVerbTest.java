@@ -168,7 +168,7 @@ final class RecoverVerbTest {
         assertEquals("Elected a leader for 2 of 2 leaderless partition(s); 0 still have no leader.",
             output.firstLine());
         output.assertContains("Elected: broker 3", "exist only on broker 2 are lost");
-        output.assertOmits("Next:");
+        output.assertContains("Next:\n  To salvage the lost records, copy the data of broker 2 before the next start");
     }
 
     @Test
@@ -252,6 +252,7 @@ final class RecoverVerbTest {
         assertEquals(1, output.exitCode());
         assertEquals(List.of(), cluster.requested);
         output.assertContains("Logs are not compared", "Kafka's own unclean election", "even one with an empty disk",
+            "elect BEFORE its broker starts on a new disk", "discards the records that it lacks",
             "kafka-leader-election.sh --bootstrap-server kafka:9092 --election-type unclean --topic plain "
                 + "--partition 3");
     }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks;
 
-import org.apache.kafka.common.TopicPartition;
-
 import io.rackspan.tools.racks.ElectionOutcome.Action;
 import io.rackspan.tools.racks.LeaderlessPartition.Finding;
 import io.rackspan.tools.racks.RecoveryClient.Snapshot;
@@ -168,9 +166,10 @@ final class RecoverReport {
             steps.add("  " + options.command());
         }
         addElectionSteps(steps);
+        addSalvageStep(steps);
         waiting.stream().filter(partition -> partition.finding() == Finding.LOGS_NOT_COMPARED)
             .filter(partition -> !partition.running().isEmpty()).findFirst()
-            .ifPresent(partition -> addKafkaElection(steps, partition.id()));
+            .ifPresent(partition -> addKafkaElection(steps, partition));
         return steps;
     }
 
@@ -190,11 +189,24 @@ final class RecoverReport {
         }
     }
 
-    private void addKafkaElection(List<String> steps, TopicPartition example) {
-        steps.add("Where logs are not compared and you cannot wait, check the disks of the running replicas, then use "
-            + "Kafka's unclean election, for example:");
+    /** The lost records exist until their brokers follow the new leaders. */
+    private void addSalvageStep(List<String> steps) {
+        Set<Integer> absent = new TreeSet<>();
+        outcomes.stream().filter(outcome -> outcome.action() == Action.ELECTED)
+            .forEach(outcome -> absent.addAll(outcome.partition().passedOver(outcome.winner())));
+        if (!absent.isEmpty()) {
+            steps.add("To salvage the lost records, copy the data of " + RecoverExplanation.brokers(absent, "and")
+                + " before the next start, which deletes them.");
+        }
+    }
+
+    private void addKafkaElection(List<String> steps, LeaderlessPartition example) {
+        steps.add("Where logs are not compared and a disk is lost, elect BEFORE its broker starts on a new disk. "
+            + "Kafka can elect that empty replica, which discards ALL records.");
+        steps.add("If you cannot wait, Kafka's unclean election picks the first running replica and discards the "
+            + "records that it lacks. Check the disks, then run for example:");
         steps.add("  kafka-leader-election.sh " + options.connection() + " --election-type unclean --topic "
-            + example.topic() + " --partition " + example.partition());
+            + example.id().topic() + " --partition " + example.id().partition());
     }
 
     private boolean isWaiting(Finding finding) {
