@@ -172,7 +172,7 @@ final class ElectableReassignmentTest {
         assertEquals("[1]", controller.electable());
         controller.fence(1);
         for (int broker = 2; broker <= 3; broker++)
-            controller.report(new LogReport(broker, controller.epoch(broker), 0, 10, List.of()), controller.partition().leaderEpoch);
+            controller.send(RecoveringTopic.heartbeatWith(controller, new LogReport(broker, controller.epoch(broker), 0, 10, List.of()), controller.partition().leaderEpoch));
         assertEquals(2, controller.leader());
         assertEquals("[]", controller.electable());
     }

@@ -78,6 +78,23 @@ final class LogRecoveryTest extends RecoveringTopic {
     }
 
     @Test
+    void aRestoredBackupWithAnUncommittedTailDoesNotBeatTheLastLeader() throws Exception {
+        createTopic(2);
+        controller.fence(1);
+        controller.heartbeat(1, false);
+        controller.alterIsr(1, 2, 3);
+        controller.fence(3, 1, 2);
+        // The backup of broker 1 is from its first outage, when it had offsets 50 to 54 of epoch 0 alone.
+        for (int broker : List.of(2, 3, 1)) {
+            returnAfterPowerCut(broker);
+        }
+        report(1, 55);
+        report(2, 100, new Epoch(0, 0), new Epoch(1, 50));
+        report(3, 90, new Epoch(0, 0), new Epoch(1, 50));
+        assertEquals(2, controller.leader());
+    }
+
+    @Test
     void aLogThatRetentionHasEmptiedBeatsAStaleOne() throws Exception {
         loseAll();
         for (int broker = 1; broker <= 3; broker++) {
@@ -200,8 +217,8 @@ final class LogRecoveryTest extends RecoveringTopic {
         returnAfterPowerCut(1);
         report(2, 90);
         report(3, 80);
-        controller.report(old, controller.partition().leaderEpoch);
-        controller.report(log(1, 100), controller.partition().leaderEpoch - 1);
+        report(old, controller.partition().leaderEpoch);
+        report(log(1, 100), controller.partition().leaderEpoch - 1);
         assertEquals(NOBODY, controller.leader());
         report(1, 0);
         assertEquals(2, controller.leader());
@@ -281,7 +298,7 @@ final class LogRecoveryTest extends RecoveringTopic {
         returnWithNewDisk(1);
         restart(1, true);
         LogReport afterCleanRestart = new LogReport(1, controller.epoch(1), controller.epoch(1), 0, List.of(), true);
-        controller.report(afterCleanRestart, controller.partition().leaderEpoch);
+        report(afterCleanRestart, controller.partition().leaderEpoch);
         assertEquals(NOBODY, controller.leader());
         assertEquals(Errors.NONE, controller.elect(ElectionType.UNCLEAN));
         assertEquals(1, controller.leader());

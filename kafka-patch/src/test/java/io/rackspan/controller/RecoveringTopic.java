@@ -2,9 +2,11 @@
 package io.rackspan.controller;
 
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.controller.ControllerFixture;
 
 import io.rackspan.metadata.LogReport;
+import io.rackspan.metadata.LogReports;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -73,6 +75,17 @@ abstract class RecoveringTopic {
     }
 
     void report(int broker, long endOffset, LogReport.Epoch... epochs) throws Exception {
-        controller.report(log(broker, endOffset, epochs), controller.partition().leaderEpoch);
+        report(log(broker, endOffset, epochs), controller.partition().leaderEpoch);
+    }
+
+    void report(LogReport log, int leaderEpoch) throws Exception {
+        controller.send(heartbeatWith(controller, log, leaderEpoch));
+    }
+
+    static BrokerHeartbeatRequestData heartbeatWith(ControllerFixture controller, LogReport log, int leaderEpoch) {
+        BrokerHeartbeatRequestData heartbeat = controller.heartbeatOf(log.replica());
+        LogReports.into(List.of(new LogReports.Entry(controller.topic, 0, leaderEpoch,
+            controller.disksOf(log.replica()).get(0), log)), heartbeat);
+        return heartbeat;
     }
 }

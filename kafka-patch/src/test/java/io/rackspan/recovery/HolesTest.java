@@ -5,6 +5,7 @@ import org.apache.kafka.storage.internals.log.LogSegment;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import io.rackspan.storage.Holes;
+import io.rackspan.storage.ValidGaps;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -127,6 +128,56 @@ final class HolesTest extends LogOnDisk {
         assertCrashesKeep(9);
         log.roll();
         assertCrashesKeep(9);
+    }
+
+    private void storeCleanedOffset(long offset) throws IOException {
+        Files.writeString(directory.resolve(FlushedOffsets.CLEANED), "0\n1\norders 0 " + offset + "\n");
+    }
+
+    /** The file is from before the compaction in a backup, and after a crash that another build followed. */
+    @ParameterizedTest
+    @CsvSource({"compact, true", "delete, true", "delete, false"})
+    void gapOfTheCleanerIsValidWithAnOldListOrWithoutOne(String policyAtRestart, boolean hasList) throws IOException {
+        policy = "compact";
+        writeThreeSegments();
+        Path list = directory.resolve(name).resolve(ValidGaps.FILE_NAME);
+        byte[] old = Files.readAllBytes(list);
+        compactFirstSegment();
+        storeCleanedOffset(3);
+        Files.delete(list);
+        if (hasList) {
+            Files.write(list, old);
+        }
+        policy = policyAtRestart;
+        assertCrashesKeep(9);
+        assertEquals(List.of(), cleanerResets);
+        restartWithShortSegment(3, 1);
+        assertEquals(4, log.logEndOffset());
+    }
+
+    @Test
+    void cleanedOffsetOfAFormerLogExcusesNoHole() throws IOException {
+        writeThreeSegments();
+        storeCleanedOffset(100);
+        restartWithShortSegment(3, 1);
+        assertEquals(4, log.logEndOffset());
+        assertEquals(List.of(log.topicPartition()), cleanerResets);
+    }
+
+    @Test
+    void gapIsKeptIfTheRecoveryPointsWereLost() throws IOException {
+        writeThreeSegments();
+        hasRecoveryPoints = false;
+        restartWithShortSegment(3, 1);
+        assertEquals(9, log.logEndOffset());
+        assertEquals(9, log.recoveryPoint());
+    }
+
+    @Test
+    void newDirectoryHasNotLostItsRecoveryPoints() throws IOException {
+        hasRecoveryPoints = false;
+        writeThreeSegments();
+        assertTrue(new FlushedOffsets(directory.toString(), false).hasRecoveryPoints());
     }
 
     @ParameterizedTest

@@ -91,6 +91,22 @@ final class LogEndsTest extends LogOnDisk {
     }
 
     @Test
+    void allLogsAreFoundUnlessOneIsGoneOrShorter() throws IOException {
+        logs.deleteRefetchedSegments(image(), 1, 1);
+        crash();
+        start();
+        assertTrue(logs.foundAllLogs());
+        assertFalse(LogEnds.recordsExactly(directory, List.of()));
+        crash();
+        keepBatches(6, 2);
+        start();
+        assertFalse(logs.foundAllLogs());
+        crash();
+        start();
+        assertFalse(logs.foundAllLogs(), "the previous start was interrupted");
+    }
+
+    @Test
     void copyOfTheFileProvesNothing() throws IOException {
         crash();
         Files.move(Files.copy(endsFile(), directory.resolve("copy")), endsFile(), StandardCopyOption.ATOMIC_MOVE);

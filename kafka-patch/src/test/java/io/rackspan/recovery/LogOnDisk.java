@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.recovery;
 
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
@@ -22,6 +23,8 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
 
 import io.rackspan.common.RackspanVersion;
+import io.rackspan.metadata.DeletedRecords;
+import io.rackspan.metadata.RecoveryState;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -50,11 +54,18 @@ abstract class LogOnDisk {
     short level = 1;
     int racks = 2;
     List<Integer> replicas = List.of(1, 2, 3);
+    List<Integer> isr = List.of();
+    DeletedRecords deleted = DeletedRecords.NONE;
     long recoveryPoint = 0;
+    boolean hasRecoveryPoints = true;
     long flushMessages = Long.MAX_VALUE;
     String dynamicFlushMessages;
     UnifiedLog log;
     LocalLogs logs;
+    DeletionReporter reporter = new DeletionReporter(this::image, name -> null, () -> { }, time.scheduler);
+
+    /** The partitions that were removed from the cleaner's checkpoint. */
+    final List<TopicPartition> cleanerResets = new ArrayList<>();
 
     @AfterEach
     void crash() {
@@ -68,12 +79,15 @@ abstract class LogOnDisk {
 
     boolean start(boolean clean) throws IOException {
         Path proof = Files.writeString(directory.resolve(DiskState.FILE_NAME), "");
-        Files.writeString(directory.resolve(Checkpoints.RECOVERY_POINTS), "0\n1\norders 0 " + recoveryPoint + "\n");
+        Files.writeString(directory.resolve(Checkpoints.RECOVERY_POINTS),
+            hasRecoveryPoints ? "0\n1\norders 0 " + recoveryPoint + "\n" : "");
         List<String> directories = List.of(directory.toString());
         new Checkpoints(directories).requestRecoveryOfDamagedLogs();
-        log = load(clean);
         LogDirFailureChannel failures = new LogDirFailureChannel(1);
-        logs = new LocalLogs(directories, clean, UnifiedLog::truncateTo, failures);
+        logs = new LocalLogs(directories, clean, UnifiedLog::truncateTo,
+            (folder, partition) -> cleanerResets.add(partition), failures);
+        logs.onDeletion(reporter::deleted);
+        log = load(clean);
         logs.recover(List.of(log), image());
         assertFalse(failures.hasOfflineLogDir(directory.toString()));
         return Files.exists(proof);
@@ -87,11 +101,12 @@ abstract class LogOnDisk {
             new LogDirFailureChannel(1), clean, Optional.of(TOPIC_ID));
     }
 
-    private MetadataImage image() {
+    MetadataImage image() {
         MetadataDelta delta = new MetadataDelta.Builder().setImage(MetadataImage.EMPTY).build();
         delta.replay(new FeatureLevelRecord().setName(RackspanVersion.FEATURE_NAME).setFeatureLevel(level));
         delta.replay(new TopicRecord().setName("orders").setTopicId(TOPIC_ID));
-        delta.replay(new PartitionRecord().setTopicId(TOPIC_ID).setPartitionId(0).setReplicas(replicas));
+        delta.replay(new RecoveryState(0, List.of(), 0, List.of(), RecoveryState.NO_REQUEST, deleted).intoChange(
+            new PartitionRecord().setTopicId(TOPIC_ID).setPartitionId(0).setReplicas(replicas).setIsr(isr)));
         delta.replay(new ConfigRecord().setResourceType(ConfigResource.Type.TOPIC.id()).setResourceName("orders")
             .setName("min.insync.racks").setValue("" + racks));
         delta.replay(new ConfigRecord().setResourceType(ConfigResource.Type.BROKER.id()).setResourceName("")

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -79,8 +79,8 @@ final class LogReporterTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void withoutAStateFileTheMetadataShowsAMissingLog(boolean isInSync) {
+    @CsvSource({"false, false, false", "true, false, true", "true, true, false"})
+    void theMetadataShowsAMissingLogUnlessItNeverExisted(boolean isInSync, boolean foundAllLogs, boolean isMissing) {
         DiskState.invalidate(directories.keySet());
         Uuid topic = Uuid.randomUuid();
         MetadataDelta delta = new MetadataDelta.Builder().setImage(MetadataImage.EMPTY).build();
@@ -88,7 +88,7 @@ final class LogReporterTest {
         delta.replay(new PartitionRecord().setTopicId(topic).setReplicas(List.of(1, 2)).setLeader(2)
             .setIsr(isInSync ? List.of(1, 2) : List.of(2)));
         LogReporter reporter = restart();
-        reporter.checkRecoveredLogs(delta.apply(MetadataProvenance.EMPTY));
-        assertEquals(isInSync, saysLogsAreMissing(reporter));
+        reporter.checkRecoveredLogs(delta.apply(MetadataProvenance.EMPTY), foundAllLogs);
+        assertEquals(isMissing, saysLogsAreMissing(reporter));
     }
 }

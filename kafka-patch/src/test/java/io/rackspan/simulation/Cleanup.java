@@ -33,7 +33,10 @@ final class Cleanup {
             return null;
         }
         int start = replica.disk.start + (choice % 2 == 0 ? committed : 1 + (choice >> 1) % committed);
-        replica.disk.entries.subList(0, start).forEach(replica.set.promises::deleted);
+        for (Disk.Entry entry : replica.disk.entries.subList(0, start)) {
+            replica.set.promises.deleted(entry);
+            replica.set.guarantee.deletions.request(replica, entry);
+        }
         replica.partition().memory().startAt(start);
         return replica.id + " deletes its records below " + start;
     }

@@ -6,6 +6,8 @@ import org.apache.kafka.storage.internals.checkpoint.LeaderEpochCheckpointFile;
 import org.apache.kafka.storage.internals.epoch.LeaderEpochFileCache;
 import org.apache.kafka.storage.internals.log.EpochEntry;
 
+import io.rackspan.common.Deletion;
+
 import org.objenesis.ObjenesisStd;
 import org.objenesis.instantiator.ObjectInstantiator;
 
@@ -69,6 +71,7 @@ final class Disk {
     private final EpochFile epochs = EpochFile.NEW.newInstance();
     final List<Entry> entries = new ArrayList<>();
     int start = 0;
+    Deletion deletion = Deletion.NONE;
     int flushed = 0;
     long checkpoint = 0;
 
@@ -112,6 +115,7 @@ final class Disk {
     void truncate(int end) {
         entries.subList(end, entries.size()).clear();
         start = Math.min(start, end);
+        deletion = end < deletion.offset() ? Deletion.NONE : deletion;
         while (entries.size() > start && !entries.get(entries.size() - 1).exists())
             entries.remove(entries.size() - 1);
         flushed = Math.min(flushed, entries.size());
@@ -144,6 +148,7 @@ final class Disk {
         entries.clear();
         epochs.entries = List.of();
         start = 0;
+        deletion = Deletion.NONE;
         flushed = 0;
         checkpoint = 0;
     }

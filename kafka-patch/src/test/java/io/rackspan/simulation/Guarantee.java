@@ -34,6 +34,8 @@ final class Guarantee {
         }
     }
 
+    final Deletions deletions;
+
     private final World world;
     private final ReplicaSet set;
     private final List<Acknowledged> acknowledged = new ArrayList<>();
@@ -59,6 +61,7 @@ final class Guarantee {
     Guarantee(World world, ReplicaSet set) {
         this.world = world;
         this.set = set;
+        this.deletions = new Deletions(world, set);
         int brokers = world.setup.brokers();
         markTerms = new Terms[brokers + 1];
         mark = new long[brokers + 1];
@@ -274,6 +277,7 @@ final class Guarantee {
 
     private void checkComplete(HostedReplica leader) {
         set.promises.checkLeader(leader);
+        deletions.check(leader);
         // Below level 2 an election may take what was acknowledged with acks=min.insync.replicas; the new leader knows of none of it
         degraded.removeIf(one -> !one.isKept && !leader.disk.has(one.offset, one.record));
         Ledger ledger = set.registration().ledger;

@@ -19,9 +19,12 @@ import org.apache.kafka.storage.internals.log.LogAppendInfo;
 import org.apache.kafka.storage.internals.log.LogConfig;
 import org.apache.kafka.storage.internals.log.LogOffsetMetadata;
 import org.apache.kafka.storage.internals.log.LogOffsetsListener;
+import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
 import org.apache.kafka.storage.internals.log.RecordValidationStats;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.apache.kafka.storage.internals.log.VerificationGuard;
+
+import io.rackspan.common.Deletion;
 
 import org.objenesis.ObjenesisStd;
 import org.objenesis.instantiator.ObjectInstantiator;
@@ -42,6 +45,7 @@ final class MemoryLog extends UnifiedLog {
     private static final byte[] VALUE = {1};
 
     private Disk disk;
+    private TopicPartition name;
     private Uuid id;
     private LogConfig settings;
     private LogOffsetMetadata end;
@@ -55,6 +59,7 @@ final class MemoryLog extends UnifiedLog {
     static MemoryLog open(Disk disk, TopicPartition partition, Uuid topicId, LogConfig settings) {
         MemoryLog log = NEW.newInstance();
         log.disk = disk;
+        log.name = partition;
         log.id = topicId;
         log.settings = settings;
         log.mark = metadata(disk.start);
@@ -153,6 +158,8 @@ final class MemoryLog extends UnifiedLog {
     void startAt(long offset) {
         if (offset <= disk.start)
             return;
+        if (offset <= end.messageOffset)
+            disk.deletion = new Deletion(offset, latestEpoch().orElse(-1));
         if (offset > end.messageOffset)
             epochs.clearAndFlush();
         else
@@ -161,6 +168,15 @@ final class MemoryLog extends UnifiedLog {
         disk.start = (int) offset;
         moveEnd();
         updateHighWatermark(mark);
+    }
+
+    @Override
+    public boolean maybeIncrementLogStartOffset(long offset, LogStartOffsetIncrementReason reason) {
+        if (offset > mark.messageOffset)
+            throw new IllegalArgumentException("log start " + offset + " is above the high watermark " + mark);
+        boolean moves = offset > disk.start;
+        startAt(offset);
+        return moves;
     }
 
     @Override
@@ -253,6 +269,11 @@ final class MemoryLog extends UnifiedLog {
     @Override
     public Optional<Long> firstUnstableOffset() {
         return Optional.empty();
+    }
+
+    @Override
+    public TopicPartition topicPartition() {
+        return name;
     }
 
     @Override

@@ -3,15 +3,21 @@ package io.rackspan.simulation;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.server.common.TopicIdPartition;
 
+import io.rackspan.common.Deletion;
+import io.rackspan.metadata.DeletionReports;
 import io.rackspan.metadata.LogReport;
 import io.rackspan.metadata.LogReports;
+import io.rackspan.recovery.DeletionReporter.Spread;
 import io.rackspan.storage.LogEpochs;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** The log reports in the heartbeat of a broker. A replica reports once it follows nobody and its log cannot change. */
 final class Reports {
@@ -21,15 +27,20 @@ final class Reports {
     static void add(World world, Broker broker, BrokerHeartbeatRequestData heartbeat) {
         Uuid topic = world.controller.topicId();
         List<LogReports.Entry> entries = new ArrayList<>();
+        Map<TopicIdPartition, Deletion> deletions = new HashMap<>();
         for (HostedReplica replica : broker.replicas) {
             int index = replica.set.index;
             if (replica.partition() != null && LogReports.due(broker.image(), topic, index, broker.id, broker.epoch())
                     && replica.partition().getLeaderEpoch() == replica.known().leaderEpoch) {
                 entries.add(new LogReports.Entry(topic, index, replica.known().leaderEpoch, broker.directory.id(),
                     report(world, replica)));
+                deletions.put(new TopicIdPartition(topic, index), replica.disk.deletion);
+            } else if (Deletions.spread(replica) == Spread.MISSED) {
+                deletions.put(new TopicIdPartition(topic, index), Deletions.ofLeader(replica));
             }
         }
         LogReports.into(entries, heartbeat);
+        DeletionReports.into(deletions, heartbeat);
     }
 
     private static LogReport report(World world, HostedReplica replica) {

@@ -47,6 +47,17 @@ final class ShrinkingLogsTest {
             STALE_AND_EMPTIED + outage + "CALM 1 0, PREFERRED 1 0, CALM 1 0");
     }
 
+    /** Broker 3 is down while the others delete their records. It wins a comparison, or an unclean election. */
+    @ParameterizedTest
+    @ValueSource(strings = {"POWER_CUT 1 0, POWER_CUT 2 0, START 3 0, START 1 0, START 2 0",
+        "KILL 1 0, KILL 2 0, START 3 0, SETTLE 1 0, UNCLEAN_ELECTION 1 0, SETTLE 1 0"})
+    void replicaThatMissedADeletionLeads(String outage) {
+        History history = new History(THREE_RACKS, History.steps("PRODUCE 1 0, PRODUCE 1 0, CALM 1 0, STOP 3 0, "
+            + "SETTLE 1 0, DELETE_RECORDS 1 0, FETCH 2 1, HEARTBEAT 1 0, SETTLE 1 0, " + outage));
+        List<String> story = Simulation.story(history, Set.of());
+        assertEquals("nothing is violated", story.get(story.size() - 1), () -> String.join("\n", story));
+    }
+
     /** Broker 3 never sees the record at offset 1, with which the log of broker 2 ends after its power cut. */
     @Test
     void lastCopyWasFetchedAfterCompaction() {

@@ -98,6 +98,11 @@ final class LogComparison {
         return departure(report).suspect();
     }
 
+    /** The last leader epoch in which this replica was complete or stored a record. */
+    int lastCurrentEpoch(LogReport report) {
+        return Math.max(departure(report).leaderEpoch(), report.lastEpoch());
+    }
+
     Disk disk(LogReport report) {
         Departure departure = departure(report);
         if (departure.isIntact(report)) {
@@ -149,10 +154,11 @@ final class LogComparison {
             && log.lastEpoch() <= departure(other).leaderEpoch();
     }
 
+    /** Nothing was committed after a suspect was last complete. A log that contradicts it may be a restored backup. */
     private boolean isAbandoned(LogReport log, LogReport other) {
         Departure later = departure(other);
-        return later.partitionEpoch() > departure(log).partitionEpoch() && log.lastEpoch() < later.leaderEpoch()
-            && !other.isPrefixOf(log);
+        return !isSuspect(log) && later.partitionEpoch() > departure(log).partitionEpoch()
+            && log.lastEpoch() < later.leaderEpoch() && !other.isPrefixOf(log);
     }
 
     /** A holder counts as departing now, and a replica without a known departure as having departed first. */

@@ -64,12 +64,12 @@ public final class LogReports {
         return FIELD.read(heartbeat, List.of(), in -> TaggedField.readList(in, Entry::read));
     }
 
-    private static void writeUuid(DataOutput out, Uuid id) throws IOException {
+    static void writeUuid(DataOutput out, Uuid id) throws IOException {
         out.writeLong(id.getMostSignificantBits());
         out.writeLong(id.getLeastSignificantBits());
     }
 
-    private static Uuid readUuid(DataInput in) throws IOException {
+    static Uuid readUuid(DataInput in) throws IOException {
         return new Uuid(in.readLong(), in.readLong());
     }
 }

@@ -116,7 +116,7 @@ public record RecoveryRules(short level, int declaredRacks, IntFunction<BrokerRe
         return Flag.PINNED.into(description, rules.level > 0 && partition.recovery.pinned());
     }
 
-    private LogComparison comparison(PartitionRegistration partition) {
+    LogComparison comparison(PartitionRegistration partition) {
         return new LogComparison(partition, brokers, replica -> isAlive(partition, replica));
     }
 }

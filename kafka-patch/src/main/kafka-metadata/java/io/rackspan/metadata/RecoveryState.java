@@ -21,9 +21,10 @@ import java.util.List;
  * @param leaderEpoch     the leader epoch of the suspects, the reports and the hand-over request
  * @param reports         the logs of the replicas, while the partition has no leader
  * @param handOverRequest the partition epoch at which a preferred election was last requested, or {@link #NO_REQUEST}
+ * @param deleted         the deletion that every new leader repeats
  */
 public record RecoveryState(int pinnedRacks, List<Departure> departures, int leaderEpoch, List<LogReport> reports,
-                            int handOverRequest) {
+                            int handOverRequest, DeletedRecords deleted) {
 
     public static final int NO_REQUEST = -1;
 
@@ -41,6 +42,11 @@ public record RecoveryState(int pinnedRacks, List<Departure> departures, int lea
         }
     }
 
+    public RecoveryState(int pinnedRacks, List<Departure> departures, int leaderEpoch, List<LogReport> reports,
+                         int handOverRequest) {
+        this(pinnedRacks, departures, leaderEpoch, reports, handOverRequest, DeletedRecords.NONE);
+    }
+
     public boolean isEmpty() {
         return equals(NONE);
     }
@@ -51,7 +57,7 @@ public record RecoveryState(int pinnedRacks, List<Departure> departures, int lea
             return this;
         }
         return new RecoveryState(pinnedRacks, departures.stream().map(Departure::withoutSuspicion).toList(), epoch,
-            List.of(), NO_REQUEST);
+            List.of(), NO_REQUEST, deleted);
     }
 
     /** True if the partition stays protected whatever its min.insync.racks is now. */
@@ -60,7 +66,11 @@ public record RecoveryState(int pinnedRacks, List<Departure> departures, int lea
     }
 
     public RecoveryState withPin(int racks) {
-        return new RecoveryState(racks, departures, leaderEpoch, reports, handOverRequest);
+        return new RecoveryState(racks, departures, leaderEpoch, reports, handOverRequest, deleted);
+    }
+
+    RecoveryState withDeleted(DeletedRecords next) {
+        return new RecoveryState(pinnedRacks, departures, leaderEpoch, reports, handOverRequest, next);
     }
 
     RecoveryState withReport(int epoch, LogReport report) {
@@ -68,12 +78,12 @@ public record RecoveryState(int pinnedRacks, List<Departure> departures, int lea
         List<LogReport> all = new ArrayList<>(valid.reports);
         all.removeIf(other -> other.replica() == report.replica());
         all.add(report);
-        return new RecoveryState(pinnedRacks, valid.departures, epoch, all, valid.handOverRequest);
+        return new RecoveryState(pinnedRacks, valid.departures, epoch, all, valid.handOverRequest, deleted);
     }
 
     RecoveryState withHandOverRequest(int epoch, int partitionEpoch) {
         RecoveryState valid = at(epoch);
-        return new RecoveryState(pinnedRacks, valid.departures, epoch, valid.reports, partitionEpoch);
+        return new RecoveryState(pinnedRacks, valid.departures, epoch, valid.reports, partitionEpoch, deleted);
     }
 
     /** The departure of a replica, or null. */
@@ -85,7 +95,7 @@ public record RecoveryState(int pinnedRacks, List<Departure> departures, int lea
     public static RecoveryState in(Message record, RecoveryState otherwise) {
         return FIELD.read(record, otherwise, in -> new RecoveryState(in.readInt(),
             TaggedField.readList(in, Departure::read), in.readInt(), TaggedField.readList(in, LogReport::read),
-            in.readInt()));
+            in.readInt(), DeletedRecords.readAppended(in)));
     }
 
     /** Adds the field to a record that describes a whole partition, unless this state is empty. */
@@ -103,6 +113,7 @@ public record RecoveryState(int pinnedRacks, List<Departure> departures, int lea
             out.writeInt(leaderEpoch);
             TaggedField.writeList(out, reports, LogReport::write);
             out.writeInt(handOverRequest);
+            deleted.append(out);
         });
         return record;
     }

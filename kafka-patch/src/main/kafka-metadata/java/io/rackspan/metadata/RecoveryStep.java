@@ -7,6 +7,7 @@ import org.apache.kafka.metadata.LeaderRecoveryState;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 
+import io.rackspan.common.Deletion;
 import io.rackspan.protocol.Electable;
 import io.rackspan.protocol.Ledger;
 import io.rackspan.protocol.RecoveryStatus.Disk;
@@ -67,11 +68,32 @@ public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog) {
         return cause != Cause.LEADER && partition.elr.length > 0 && rules.isSupported(partition);
     }
 
-    /** Adds a replica's report to a change, which elects a leader if that was the last report needed. */
+    /**
+     * Adds a replica's report to a change, which elects a leader if that was the last report needed.
+     *
+     * @param deletion the replica's latest one. Only that of a suspect counts, because another replica may have missed
+     *                 an unclean election.
+     */
     public void addReport(PartitionRegistration partition, PartitionChangeRecord change, LogReport report,
-                          boolean unclean) {
-        partition.recovery.withReport(partition.leaderEpoch, report).intoChange(change);
+                          Deletion deletion, boolean unclean) {
+        DeletedRecords deleted = partition.recovery.deleted();
+        if (deletion.offset() > deleted.deletion().offset() && rules.comparison(partition).isSuspect(report)) {
+            deleted = deleted.with(deletion);
+        }
+        partition.recovery.withReport(partition.leaderEpoch, report).withDeleted(deleted).intoChange(change);
         finish(partition, change, replica -> rules.isAlive(partition, replica), unclean, () -> false);
+    }
+
+    /** Adds a broker's deletion to a change. Returns false if it is known, or not that of the current leader. */
+    public boolean addDeletion(PartitionRegistration partition, PartitionChangeRecord change, int broker,
+                               Deletion deletion) {
+        DeletedRecords deleted = partition.recovery.deleted();
+        if (partition.leader != broker || partition.leaderEpoch != deletion.leaderEpoch() || deleted.includes(deletion)
+                || !rules.comparesLogs(partition)) {
+            return false;
+        }
+        partition.recovery.withDeleted(deleted.with(deletion)).intoChange(change);
+        return true;
     }
 
     /** Makes a change ask the leader to add the preferred replica to the electable set and to hand over to it. */
@@ -95,7 +117,8 @@ public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog) {
         }
         recordDepartures(before, change, isrSuffices.getAsBoolean());
         PartitionRegistration after = before.merge(change);
-        if (!after.hasLeader() && rules.comparesLogs(after) && elect(after, change, isAlive, unclean)) {
+        if (!after.hasLeader() && rules.comparesLogs(after)
+                && elect(after, before.leaderEpoch + 1, change, isAlive, unclean)) {
             recordDepartures(before, change, false);
         }
     }
@@ -112,7 +135,7 @@ public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog) {
         // Removing a replica raises the leader epoch. Suspects stay suspects as long as nobody has led.
         RecoveryState known = before.hasLeader() || after.hasLeader() ? valid : before.recovery.at(before.leaderEpoch);
         RecoveryState next = isOver ? RecoveryState.NONE : new RecoveryState(valid.pinnedRacks(),
-            departures(before, after, known), after.leaderEpoch, reports, valid.handOverRequest());
+            departures(before, after, known), after.leaderEpoch, reports, valid.handOverRequest(), valid.deleted());
         if (!next.equals(after.recovery)) {
             next.intoChange(change);
         }
@@ -139,8 +162,8 @@ public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog) {
         return broker == null ? Departure.LOG_LOST : broker.epoch();
     }
 
-    private boolean elect(PartitionRegistration partition, PartitionChangeRecord change, IntPredicate isAlive,
-                          boolean unclean) {
+    private boolean elect(PartitionRegistration partition, int leaderEpoch, PartitionChangeRecord change,
+                          IntPredicate isAlive, boolean unclean) {
         LogComparison logs = new LogComparison(partition, rules.brokers(), isAlive);
         Optional<LogReport> safe = logs.safeChoice();
         Optional<LogReport> chosen = safe.isPresent() || !unclean ? safe : uncleanChoice(logs);
@@ -163,6 +186,11 @@ public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog) {
             : partition.ledger.truncatedAt(logs.isSuspect(winner) ? winner.endOffset() : 0);
         if (!ledger.equals(partition.ledger)) {
             ledger.intoChange(change);
+        }
+        if (!logs.hasProvenLog()) {
+            partition.recovery.withDeleted(partition.recovery.deleted()
+                .afterUnprovenElection(leaderEpoch, winner.endOffset(), logs.lastCurrentEpoch(winner)))
+                .intoChange(change);
         }
         LOG.info("Setting new leader for topicId {}, partition {} to {} using {}. Reported logs: {}", change.topicId(),
             change.partitionId(), winner.replica(), safe.isPresent() ? "log comparison" : "an unclean election",

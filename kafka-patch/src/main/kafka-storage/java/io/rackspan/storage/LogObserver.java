@@ -2,14 +2,24 @@
 package io.rackspan.storage;
 
 import org.apache.kafka.storage.internals.log.LogSegment;
+import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
-/** Follows the changes of one log. All methods except {@link #beforeCompaction} run under the log's lock. */
+/** Follows the changes of one log. All events except {@link #beforeCompaction} run under the log's lock. */
 public interface LogObserver {
 
     LogObserver NONE = new LogObserver() { };
+
+    /** The log's stored deletion, if it has one. */
+    default Optional<LogStart> start() {
+        return Optional.empty();
+    }
+
+    /** The log start offset has grown. */
+    default void afterDeletion(LogStartOffsetIncrementReason reason) { }
 
     default void afterAppend(long endOffset) { }
 

@@ -17,6 +17,7 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import io.rackspan.protocol.Electable;
 import io.rackspan.protocol.LedgerNote;
+import io.rackspan.storage.LogStart;
 
 import java.util.List;
 import java.util.concurrent.locks.Lock;
@@ -94,6 +95,7 @@ public final class PartitionHooks {
             quorum.startTerm();
             gaps.startTerm();
         }
+        LogStart.apply(partition.localLogOrException(), registration.recovery.deleted().deletion());
         earlyRemoval.metadataChanged(partition.getLeaderEpoch());
         exemptions.update(registration);
         // From here on a change of min.insync.racks or of racks is compared with what holds now.

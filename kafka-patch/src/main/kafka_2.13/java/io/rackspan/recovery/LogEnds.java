@@ -44,6 +44,7 @@ final class LogEnds {
 
     /** An entry is a key and an offset. */
     private static final int ENTRY_BYTES = 2 * Long.BYTES;
+    private static final long MISSING_KEY = 1;
     private static final int CHUNK_BYTES = 4096;
     private static final int ENTRIES_PER_CHUNK = CHUNK_BYTES / ENTRY_BYTES;
 
@@ -102,11 +103,7 @@ final class LogEnds {
             if (files.size() != 1) {
                 return Optional.of(directory + " has no record of its log ends");
             }
-            Map<Long, Long> ends = new HashMap<>();
-            ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(files.get(0)));
-            while (bytes.remaining() >= ENTRY_BYTES) {
-                ends.put(bytes.getLong(), bytes.getLong());
-            }
+            Map<Long, Long> ends = read(files.get(0));
             for (UnifiedLog log : logs) {
                 Long end = ends.get(key(files.get(0), log));
                 if (end == null || log.logEndOffset() < end) {
@@ -120,21 +117,55 @@ final class LogEnds {
         }
     }
 
+    /** True if the previous process had these logs and no others, and none of them is shorter now. */
+    static boolean recordsExactly(Path directory, Collection<UnifiedLog> logs) {
+        try {
+            return findLoss(directory, logs).isEmpty() && read(files(directory).get(0)).size() == logs.size();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** The log ends by key, without the free entries. */
+    private static Map<Long, Long> read(Path file) throws IOException {
+        Map<Long, Long> ends = new HashMap<>();
+        ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+        while (bytes.remaining() >= ENTRY_BYTES) {
+            ends.put(bytes.getLong(), bytes.getLong());
+        }
+        ends.remove(0L);
+        return ends;
+    }
+
     /** If the file cannot grow, the log gets no entry, and the next start proves nothing. */
     synchronized Entry add(UnifiedLog log) {
-        int index = used.nextClearBit(0);
         try {
-            long key = key(file, log);
-            ByteBuffer chunk = chunk(index / ENTRIES_PER_CHUNK);
-            ByteBuffer bytes = chunk.slice(index % ENTRIES_PER_CHUNK * ENTRY_BYTES, ENTRY_BYTES);
-            bytes.putLong(Long.BYTES, log.logEndOffset()).putLong(0, key);
-            used.set(index);
-            open++;
-            return new Entry(index, bytes);
+            return add(key(file, log), log.logEndOffset());
         } catch (IOException e) {
             warn(e);
-            return new Entry(index, null);
+            return new Entry(-1, null);
         }
+    }
+
+    /** Adds an entry that matches no log, so that a loss stays visible if this start is interrupted. */
+    synchronized Entry addMissing() {
+        try {
+            return add(MISSING_KEY, 0);
+        } catch (IOException e) {
+            warn(e);
+            DiskState.invalidate(List.of(directory.toString()));
+            return new Entry(-1, null);
+        }
+    }
+
+    private Entry add(long key, long endOffset) throws IOException {
+        int index = used.nextClearBit(0);
+        ByteBuffer chunk = chunk(index / ENTRIES_PER_CHUNK);
+        ByteBuffer bytes = chunk.slice(index % ENTRIES_PER_CHUNK * ENTRY_BYTES, ENTRY_BYTES);
+        bytes.putLong(Long.BYTES, endOffset).putLong(0, key);
+        used.set(index);
+        open++;
+        return new Entry(index, bytes);
     }
 
     /** Replaces the file of the previous process, such that a crash at any point leaves exactly one of the two. */

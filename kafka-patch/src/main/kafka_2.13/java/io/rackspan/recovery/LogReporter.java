@@ -17,7 +17,9 @@ import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
+import io.rackspan.common.Deletion;
 import io.rackspan.common.RackspanVersion;
+import io.rackspan.metadata.DeletionReports;
 import io.rackspan.metadata.LogReport;
 import io.rackspan.metadata.LogReports;
 import io.rackspan.metadata.RecoveryRules;
@@ -32,6 +34,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -93,9 +96,14 @@ public final class LogReporter implements MetadataPublisher {
         checkpoints.requestRecoveryOfDamagedLogs();
     }
 
-    /** Ends the proof of an intact disk if a log is shorter than it was. Call it before any log is changed. */
-    public void checkRecoveredLogs(MetadataImage image) {
-        if (checkpoints.isAnyLogTruncated(logs) || lacksLog(image)) {
+    /**
+     * Ends the proof of an intact disk if a log is shorter than it was. Call it before any log is changed.
+     *
+     * @param foundAllLogs true if no log of the previous process is gone. A replica without a log then belongs to a
+     *                     partition that was created after that process had stopped.
+     */
+    public void checkRecoveredLogs(MetadataImage image, boolean foundAllLogs) {
+        if (checkpoints.isAnyLogTruncated(logs) || !foundAllLogs && lacksLog(image)) {
             LOG.info("A log is missing or ends before its high watermark. This broker may have lost data.");
             noteLoss();
         }
@@ -149,12 +157,18 @@ public final class LogReporter implements MetadataPublisher {
             return;
         }
         List<LogReports.Entry> entries = new ArrayList<>();
+        Map<org.apache.kafka.server.common.TopicIdPartition, Deletion> deletions = new HashMap<>();
         for (TopicIdPartition id : now.leaderless.keySet()) {
             if (entries.size() < LogReports.MAX_PER_HEARTBEAT && isDue(now, id, own.brokerEpoch)) {
                 addEntry(entries, now, id, own);
+                Optional.ofNullable(logs.apply(id.topicPartition())).flatMap(log -> log.observer().start())
+                    .ifPresent(start -> deletions.put(
+                        new org.apache.kafka.server.common.TopicIdPartition(id.topicId(), id.partition()),
+                        start.deletion()));
             }
         }
         LogReports.into(entries, heartbeat);
+        DeletionReports.into(deletions, heartbeat);
     }
 
     @Override

@@ -2,16 +2,38 @@
 package io.rackspan.recovery;
 
 import org.apache.kafka.storage.internals.log.LogSegment;
+import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
+import io.rackspan.common.Deletion;
 import io.rackspan.storage.LogObserver;
+import io.rackspan.storage.LogStart;
 import io.rackspan.storage.ValidGaps;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
 
-/** Records the end and the valid gaps of one log, against which the next start checks it. */
-record TrackedLog(UnifiedLog log, LogEnds.Entry end, ValidGaps gaps) implements LogObserver {
+/**
+ * Records the start, the end and the valid gaps of one log, against which the next start checks it.
+ *
+ * @param deleted is told of each deletion, and returns true if the partition is protected
+ */
+record TrackedLog(UnifiedLog log, LogStart logStart, LogEnds.Entry end, ValidGaps gaps, Predicate<UnifiedLog> deleted)
+    implements LogObserver {
+
+    @Override
+    public Optional<LogStart> start() {
+        return Optional.of(logStart).filter(start -> !start.deletion().equals(Deletion.NONE));
+    }
+
+    @Override
+    public void afterDeletion(LogStartOffsetIncrementReason reason) {
+        if (deleted.test(log) && reason != LogStartOffsetIncrementReason.SegmentDeletion) {
+            logStart.store();
+        }
+    }
 
     @Override
     public void afterAppend(long endOffset) {
@@ -26,6 +48,7 @@ record TrackedLog(UnifiedLog log, LogEnds.Entry end, ValidGaps gaps) implements 
     @Override
     public void afterTruncation() throws IOException {
         end.set(ValidGaps.storedEnd(log));
+        logStart.afterTruncation();
     }
 
     @Override
@@ -50,6 +73,7 @@ record TrackedLog(UnifiedLog log, LogEnds.Entry end, ValidGaps gaps) implements 
     public void afterClose() throws IOException {
         end.release(false);
         gaps.afterClose();
+        logStart.remove();
     }
 
     @Override

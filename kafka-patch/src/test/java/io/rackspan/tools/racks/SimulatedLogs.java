@@ -8,6 +8,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.VersionRange;
 
 import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Deletion;
 import io.rackspan.metadata.LogReport;
 import io.rackspan.metadata.RecoveryRules;
 import io.rackspan.metadata.RecoveryStep;
@@ -59,7 +60,7 @@ final class SimulatedLogs {
         long endOffset = isComplete.test(broker) ? 2 : keptIsrLog ? 1 : broker % 2;
         LogReport log = new LogReport(broker, epoch, epoch, endOffset, List.of(new LogReport.Epoch(LEADER_EPOCH, 0)));
         PartitionChangeRecord change = new PartitionChangeRecord();
-        step().addReport(partition, change, log, view.settings(topic).uncleanElection());
+        step().addReport(partition, change, log, Deletion.NONE, view.settings(topic).uncleanElection());
         return partition.merge(change);
     }
 

@@ -35,8 +35,6 @@ import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 import org.apache.kafka.server.common.MetadataVersion;
 
 import io.rackspan.common.RackspanVersion;
-import io.rackspan.metadata.LogReport;
-import io.rackspan.metadata.LogReports;
 import io.rackspan.protocol.Electable;
 
 import java.util.AbstractMap.SimpleEntry;
@@ -66,7 +64,7 @@ public final class ControllerFixture implements AutoCloseable {
     final QuorumController controller;
     private final Map<Integer, Long> epochs = new HashMap<>();
     private final Map<Integer, List<Uuid>> disks = new HashMap<>();
-    private Uuid topic;
+    public Uuid topic;
     /** True makes brokers register as those of build 1, which neither report their logs nor hold the high watermark for an ELR. */
     public boolean registersBuild1 = false;
     /** The controller may hold the response to an election for half of this time. */
@@ -159,7 +157,7 @@ public final class ControllerFixture implements AutoCloseable {
             }));
     }
 
-    private BrokerHeartbeatRequestData heartbeatOf(int broker) {
+    public BrokerHeartbeatRequestData heartbeatOf(int broker) {
         return new BrokerHeartbeatRequestData().setBrokerId(broker).setBrokerEpoch(epoch(broker)).setCurrentMetadataOffset(Long.MAX_VALUE);
     }
 
@@ -168,10 +166,8 @@ public final class ControllerFixture implements AutoCloseable {
         assertEquals(fence, get(controller.processBrokerHeartbeat(context(ApiKeys.BROKER_HEARTBEAT), heartbeatOf(broker).setWantFence(fence))).isFenced());
     }
 
-    /** A heartbeat of the broker with a report of the log on its first disk. */
-    public void report(LogReport log, int leaderEpoch) throws Exception {
-        BrokerHeartbeatRequestData heartbeat = heartbeatOf(log.replica());
-        LogReports.into(List.of(new LogReports.Entry(topic, 0, leaderEpoch, disksOf(log.replica()).get(0), log)), heartbeat);
+    /** Sends a heartbeat to which the test has added fields. */
+    public void send(BrokerHeartbeatRequestData heartbeat) throws Exception {
         get(controller.processBrokerHeartbeat(context(ApiKeys.BROKER_HEARTBEAT), heartbeat));
     }
 
@@ -189,7 +185,7 @@ public final class ControllerFixture implements AutoCloseable {
         get(controller.processBrokerHeartbeat(context(ApiKeys.BROKER_HEARTBEAT), heartbeatOf(broker).setWantShutDown(true)));
     }
 
-    private List<Uuid> disksOf(int broker) {
+    public List<Uuid> disksOf(int broker) {
         return disks.getOrDefault(broker, List.of(disk(broker, 1)));
     }
 

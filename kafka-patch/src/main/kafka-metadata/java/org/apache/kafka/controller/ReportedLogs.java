@@ -9,6 +9,8 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
 
+import io.rackspan.common.Deletion;
+import io.rackspan.metadata.DeletionReports;
 import io.rackspan.metadata.LogReport;
 import io.rackspan.metadata.LogReports;
 import io.rackspan.metadata.RecoveryStep;
@@ -16,11 +18,12 @@ import io.rackspan.metadata.RecoveryStep;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
- * Writes the log reports of a heartbeat into the metadata of their partitions. There they outlive a controller
- * failover, and brokers can describe them to tools. A report that is out of date is dropped; its broker sends another.
+ * Writes the log reports and deletions of a heartbeat into the metadata of their partitions. There they outlive a
+ * controller failover, and brokers can read them. A report that is out of date is dropped; its broker sends another.
  */
 final class ReportedLogs {
 
@@ -29,25 +32,39 @@ final class ReportedLogs {
     static List<ApiMessageAndVersion> records(BrokerHeartbeatRequestData heartbeat,
                                               ReplicationControlManager partitions, ConfigurationControlManager configs,
                                               FeatureControlManager features) {
-        List<ApiMessageAndVersion> records = new ArrayList<>();
+        List<PartitionChangeRecord> changes = new ArrayList<>();
+        Map<TopicIdPartition, Deletion> deletions = DeletionReports.in(heartbeat);
         Set<TopicIdPartition> seen = new HashSet<>();
         for (LogReports.Entry entry : LogReports.in(heartbeat)) {
             PartitionRegistration partition = partitions.getPartition(entry.topicId(), entry.partition());
-            if (partition == null || !seen.add(new TopicIdPartition(entry.topicId(), entry.partition()))) {
+            TopicIdPartition id = new TopicIdPartition(entry.topicId(), entry.partition());
+            if (partition == null || !seen.add(id)) {
                 continue;
             }
             String topic = partitions.getTopic(entry.topicId()).name();
             RecoveryStep step = partitions.recovery(topic);
             if (step.rules().needsReport(partition, heartbeat.brokerId(), heartbeat.brokerEpoch())
                 && isCurrent(entry, partition, heartbeat)) {
-                PartitionChangeRecord change =
-                    new PartitionChangeRecord().setTopicId(entry.topicId()).setPartitionId(entry.partition());
-                step.addReport(partition, change, entry.report(), configs.uncleanLeaderElectionEnabledForTopic(topic));
-                records.add(new ApiMessageAndVersion(change,
-                    features.metadataVersionOrThrow().partitionChangeRecordVersion()));
+                PartitionChangeRecord change = changeOf(id);
+                step.addReport(partition, change, entry.report(), deletions.getOrDefault(id, Deletion.NONE),
+                    configs.uncleanLeaderElectionEnabledForTopic(topic));
+                changes.add(change);
             }
         }
-        return records;
+        deletions.forEach((id, deletion) -> {
+            PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
+            PartitionChangeRecord change = changeOf(id);
+            if (partition != null && !seen.contains(id) && partitions.recovery(partitions.getTopic(id.topicId()).name())
+                    .addDeletion(partition, change, heartbeat.brokerId(), deletion)) {
+                changes.add(change);
+            }
+        });
+        return changes.stream().map(change -> new ApiMessageAndVersion(change,
+            features.metadataVersionOrThrow().partitionChangeRecordVersion())).toList();
+    }
+
+    private static PartitionChangeRecord changeOf(TopicIdPartition id) {
+        return new PartitionChangeRecord().setTopicId(id.topicId()).setPartitionId(id.partitionId());
     }
 
     private static boolean isCurrent(LogReports.Entry entry, PartitionRegistration partition,

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.recovery;
+
+import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
+
+import io.rackspan.common.Deletion;
+import io.rackspan.storage.LogStart;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+import static org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason.ClientRecordDeletion;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** Deletions in a log whose start offset Kafka has not stored. */
+final class LogStartTest extends LogOnDisk {
+
+    private void delete(long offset, LogStartOffsetIncrementReason reason) throws IOException {
+        log.updateHighWatermark(log.logEndOffset());
+        log.maybeIncrementLogStartOffset(offset, reason);
+    }
+
+    private long startAfterCrash() throws IOException {
+        crash();
+        start();
+        return log.logStartOffset();
+    }
+
+    private Path stored() {
+        return directory.resolve(name).resolve(LogStart.FILE_NAME);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ClientRecordDeletion, 2, 4, 4", "LeaderOffsetIncremented, 2, 9, 9", "SegmentDeletion, 2, 4, 0",
+        "ClientRecordDeletion, 1, 4, 0"})
+    void anOrderedDeletionOfAProtectedLogSurvivesCrashes(LogStartOffsetIncrementReason reason, int minRacks,
+                                                         long offset, long expected) throws IOException {
+        racks = minRacks;
+        writeThreeSegments();
+        delete(offset, reason);
+        assertEquals(expected, startAfterCrash());
+        assertEquals(expected, startAfterCrash());
+        assertEquals(expected, log.observer().start().map(start -> start.deletion().offset()).orElse(0L));
+        assertEquals(9, log.logEndOffset());
+    }
+
+    @Test
+    void segmentsThatAnOperatorRemovedAreNoDeletionToPassOn() throws IOException {
+        writeThreeSegments();
+        crash();
+        Files.delete(file(0, ".log"));
+        start();
+        assertEquals(3, log.logStartOffset());
+        assertTrue(log.observer().start().isEmpty());
+    }
+
+    @Test
+    void aTruncationBelowTheDeletionEndsIt() throws IOException {
+        writeThreeSegments();
+        delete(7, ClientRecordDeletion);
+        log.truncateTo(0);
+        append(0, 0, 9);
+        assertEquals(0, startAfterCrash());
+    }
+
+    @Test
+    void recordsThatReuseDeletedOffsetsAreKept() throws IOException {
+        writeThreeSegments();
+        delete(7, ClientRecordDeletion);
+        crash();
+        // A build that does not maintain the file follows an unclean leader.
+        log = load(false);
+        log.truncateTo(2);
+        append(1, 2, 9);
+        assertEquals(2, startAfterCrash());
+    }
+
+    @Test
+    void aDeletionEndsWithAShorterLog() throws IOException {
+        writeThreeSegments();
+        LogStart.apply(log, new Deletion(20, 0));
+        append(1, 9, 25);
+        LogStart.apply(log, new Deletion(20, 0));
+        assertEquals(9, log.logStartOffset());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 7, 16})
+    void aDamagedFileIsIgnored(int bytes) throws IOException {
+        writeThreeSegments();
+        delete(4, ClientRecordDeletion);
+        byte[] content = Files.readAllBytes(stored());
+        content[7] = 8;
+        Files.write(stored(), content);
+        resize(stored(), bytes);
+        assertEquals(0, startAfterCrash());
+    }
+
+    @Test
+    void aDeletionWorksIfTheFileCannotBeWritten() throws IOException {
+        writeThreeSegments();
+        Files.createDirectory(stored());
+        delete(4, ClientRecordDeletion);
+        assertEquals(4, log.logStartOffset());
+    }
+
+    @Test
+    void aClosedLogHasNoFile() throws IOException {
+        writeThreeSegments();
+        delete(4, ClientRecordDeletion);
+        assertTrue(Files.exists(stored()));
+        log.close();
+        assertFalse(Files.exists(stored()));
+    }
+}
