@@ -90,6 +90,19 @@ final class DeletedRecordsTest extends RecoveringTopic {
     }
 
     @Test
+    void aSuspectBeatsAnEqualLogIfNobodyReportsADeletion() throws Exception {
+        controller.createTopic(List.of(3, 1, 2), Map.of(RACKS, "2", REPLICAS, "2"));
+        controller.fence(3, 2, 1);
+        for (int broker = 1; broker <= 3; broker++) {
+            returnAfterPowerCut(broker);
+        }
+        report(3, 100);
+        report(2, 100, new Epoch(0, 60));
+        report(1, 100, new Epoch(0, 60));
+        assertEquals(1, controller.leader());
+    }
+
+    @Test
     void aWinnerOfAnotherHistoryKeepsItsRecords() throws Exception {
         loseThirdReplica();
         controller.fence(2, 1);

@@ -5,6 +5,7 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.server.storage.log.FetchIsolation;
 import org.apache.kafka.storage.internals.checkpoint.CleanShutdownFileHandler;
 
@@ -69,6 +70,19 @@ final class DerivedFilesTest extends LogOnDisk {
         start();
         log.updateHighWatermark(9);
         assertEquals(0, log.deleteOldSegments());
+    }
+
+    @Test
+    void recordsWithTimestampZeroSurviveTheRepairThatTheyCause() throws IOException {
+        start();
+        log.appendAsFollower(MemoryRecords.withRecords(0, Compression.NONE, 0, new SimpleRecord(0, new byte[1])), 0);
+        log.roll();
+        append(0, 1, 3);
+        recoveryPoint = 3;
+        crash();
+        assertTrue(start());
+        assertEquals(1, log.logSegments().get(0).readNextOffset());
+        assertEquals(3, log.logEndOffset());
     }
 
     @Test

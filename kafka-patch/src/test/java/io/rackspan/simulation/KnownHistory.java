@@ -54,8 +54,8 @@ record KnownHistory(Rule rule, Violation.Kind kind, Setup setup, String steps) {
                 "PRODUCE_ONE 2 0, KILL 2 0, SETTLE 1 0, FETCH 3 1, FETCH 3 1, DELIVER_PROMPT 1 0, FETCH 3 1, CONSUME 1 0, KILL 1 0, KILL 3 0"),
             // Broker 2 reports an empty log, which arrives in the next outage, when it has the only copy of a record
             new KnownHistory(Rule.REPORT_LEADER_EPOCH, Violation.Kind.LOST, setup("ab", List.of(1, 2), 1, 2), "KILL 1 0, KILL 2 0, START 1 0, START 2 0, " +
-                "HEARTBEAT 2 0, METADATA 2 0, SEND_HEARTBEAT 2 0, LOSE 1 0, SETTLE 1 0, FETCH 1 1, FETCH 2 1, DELIVER_PROMPT 1 0, PRODUCE 1 0, FETCH 2 1, FETCH 2 1, " +
-                "FENCE 2 0, DEGRADE 1 0, DELIVER_PROMPT 1 0, NEW_DISK 1 0, START 1 0, HEARTBEAT 2 0, DELIVER 1 0"),
+                "HEARTBEAT 2 0, METADATA 2 0, SEND_HEARTBEAT 2 0, LOSE 1 0, SETTLE 1 0, FETCH 1 1, FETCH 2 1, DELIVER_PROMPT 1 0, PREFERRED 1 0, SETTLE 1 0, " +
+                "PRODUCE 1 0, FETCH 2 1, FETCH 2 1, FENCE 2 0, DEGRADE 1 0, DELIVER_PROMPT 1 0, NEW_DISK 1 0, START 1 0, HEARTBEAT 2 0, DELIVER 1 0"),
             // Broker 2 is neither in sync nor eligible
             new KnownHistory(Rule.HIGH_WATERMARK_SPAN, Violation.Kind.TOO_FEW_COPIES, setup("ab", List.of(1, 2), 1, 2), "KILL 2 0, START 2 0, METADATA 1 0, " +
                 "PRODUCE_ONE 1 0, CONSUME 1 0"),

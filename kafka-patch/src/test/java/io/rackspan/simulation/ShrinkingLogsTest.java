@@ -65,6 +65,6 @@ final class ShrinkingLogsTest {
             + "FETCH 1 1, DELIVER_PROMPT 1 0, PRODUCE 2 0, FLUSH 2 0, PRODUCE 2 0, FETCH 1 1, FETCH 1 1, "
             + "FETCH 1 1, COMPACT 1 1, "
             + "FENCE 2 0, START 3 0, SETTLE 1 0, FETCH 3 1, CALM 1 0, KILL 1 0, SETTLE 1 0, PRODUCE 2 0, FETCH 3 1, "
-            + "FETCH 3 1, KILL 3 0, SETTLE 1 0, POWER_CUT 2 0, SETTLE 1 0, START 3 0, START 2 0");
+            + "FETCH 3 1, KILL 3 0, SETTLE 1 0, START 3 0, POWER_CUT 2 0, SETTLE 1 0, START 2 0");
     }
 }

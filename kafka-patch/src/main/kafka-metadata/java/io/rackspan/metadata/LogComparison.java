@@ -86,7 +86,7 @@ final class LogComparison {
             return longestLive();
         }
         return longest(haveAllReported() ? reports : List.of()).flatMap(best ->
-            liveReports().stream().filter(report -> LENGTH.compare(report, best) == 0).findFirst());
+            liveReports().stream().filter(report -> LENGTH.compare(report, best) == 0).reduce(this::better));
     }
 
     Optional<LogReport> longestLive() {
@@ -127,8 +127,12 @@ final class LogComparison {
 
     private Optional<LogReport> longest(List<LogReport> logs) {
         List<LogReport> current = without(without(logs, this::cannotBeChecked), this::hasExpired);
-        return without(current, this::isAbandoned).stream()
-            .reduce((first, second) -> LENGTH.compare(second, first) > 0 ? second : first);
+        return without(current, this::isAbandoned).stream().reduce(this::better);
+    }
+
+    /** Of two equal logs, that of a suspect has followed the last leader, including deletions that nobody reported. */
+    private LogReport better(LogReport first, LogReport second) {
+        return LENGTH.thenComparing(this::isSuspect).compare(second, first) > 0 ? second : first;
     }
 
     private static List<LogReport> without(List<LogReport> logs, BiPredicate<LogReport, LogReport> losesTo) {
