@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
-
 from harness.cluster.node import KafkaNode
-from harness.cluster.readiness import NodeFailed
 from harness.cluster.server_properties import AUTO_JOIN
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.new_disk import wait_voters_missed
 from harness.recording.log_errors import Allowed
-from harness.recording.log_files import METADATA
-from system_tests.lib import acks, expect, outages
+from system_tests.lib import acks, backups, expect, outages
 from system_tests.lib.base import RackTest
+from system_tests.lib.failed_starts import LOST_METADATA, start_fails
 from system_tests.lib.kafka_racks import ask
 from system_tests.lib.outages import TWO_SITES
 from system_tests.upgrade.formatted_test import standby
@@ -21,7 +18,6 @@ from system_tests.upgrade.rolling_test import RESTARTS
 
 _RACKS = "a:1,b:1,c:0"
 _STATIC = {"kraft.version": 0}
-_LOST = "quorum has lost committed metadata"
 _ALLOWED = (*outages.ALLOWED, *RESTARTS)
 
 
@@ -31,7 +27,7 @@ class Replace(RackTest):
     def test_records_survive_a_lost_rack_before_and_after_the_conversion(self) -> None:
         """Both times, one controller is stale when a broker and a controller lose their disks and the others crash."""
         spec = self.spec(_RACKS, controllers=3, features=_STATIC, settings=acks.CALM)
-        stops = Allowed(f"{_LOST}|[Ff]atal (error|exception)|while starting SharedServer", "the broker stops")
+        stops = Allowed(f"{LOST_METADATA}|[Ff]atal (error|exception)|while starting SharedServer", "the broker stops")
         with self.racks(spec, [*_ALLOWED, stops], shared=False) as kafka:
             self._lose_metadata_and_restore_it(kafka)
             self._convert_and_replace_a_rack(kafka)
@@ -48,18 +44,12 @@ class Replace(RackTest):
         for node in (a1, emptied):
             format_new_disk(kafka, node)
         kafka.kafka.start(["a1", stale.name, emptied.name])
-        with suppress(NodeFailed):
-            kafka.kafka.start("b1", seconds=outages.SECONDS)
+        assert "Recover from lost metadata" in start_fails(kafka, b1.name, LOST_METADATA)
         assert kafka.kafka.node_states(["b1"]) == {"b1": "failed"}
-        assert "Recover from lost metadata" in b1.host.read(b1.console_file)
 
         kafka.kafka.kill("all")
-        copy = str(self.folder / METADATA)
-        complete.host.fetch(f"{complete.data_dir}/{METADATA}", copy)
-        for node in (a1, stale, emptied):
-            format_new_disk(kafka, node)
-        for node in (stale, emptied):
-            node.host.send(copy, f"{node.data_dir}/{METADATA}")
+        backups.give_metadata(backups.newest([complete, b1]), kafka.kafka.select("all"))
+        format_new_disk(kafka, a1)
         kafka.kafka.start("all")
         kafka.kafka.wait_in_sync()
         expect.once_each([sent], self.read(kafka, "orders"))

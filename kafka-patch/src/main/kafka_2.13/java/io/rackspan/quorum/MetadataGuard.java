@@ -249,7 +249,8 @@ public final class MetadataGuard implements MetadataPublisher {
         }
         return keep + " To accept the loss instead, move " + file.path() + " and " + metadataLog + " out of the log "
             + "directories and start this broker. It then gives up the partitions that the controllers do not assign "
-            + "to it, and the records that the leaders of the others lack.";
+            + "to it, and the records that the leaders of the others lack. That section also describes the checks "
+            + "to make afterwards.";
     }
 
     @Override
