@@ -118,7 +118,7 @@ public final class LogStart {
         }
     }
 
-    /** Kafka stores the log start when it closes a log, and the build that opens it next might not maintain the file. */
+    /** Kafka stores the log start at a shutdown, and the build that starts next might not maintain the file. */
     public void remove() throws IOException {
         deletion = Deletion.NONE;
         flushed = Deletion.NONE;

@@ -40,7 +40,7 @@ import java.util.stream.IntStream;
  */
 public final class DeletionReporter implements MetadataPublisher {
 
-    /** The longest delay of a DeleteRecords response. The controller may be down, or of a build that records nothing. */
+    /** The longest delay of a DeleteRecords response. The controller may be down, or too old to record deletions. */
     static final long MAX_HOLD_MS = 3_000;
 
     /** Where a deletion is known. */
@@ -102,7 +102,7 @@ public final class DeletionReporter implements MetadataPublisher {
         return isProtected;
     }
 
-    /** Sends a DeleteRecords response once its deletions are flushed here, and recorded if a replica has missed them. */
+    /** Sends a DeleteRecords response once its deletions are flushed, and recorded if a replica has missed them. */
     public void respond(Collection<TopicPartition> names, Runnable response) {
         List<UnifiedLog> logs = names.stream().map(partitions).map(DeletionReporter::leaderLog).filter(Objects::nonNull)
             .filter(log -> log.observer().start().isPresent()).toList();
@@ -186,6 +186,7 @@ public final class DeletionReporter implements MetadataPublisher {
 
     private static PartitionRegistration protectedPartition(UnifiedLog log, MetadataImage image) {
         PartitionRegistration known = LocalLogs.partition(log, image);
-        return known != null && RecoveryRules.of(image, log.topicPartition().topic()).comparesLogs(known) ? known : null;
+        String topic = log.topicPartition().topic();
+        return known != null && RecoveryRules.of(image, topic).comparesLogs(known) ? known : null;
     }
 }
