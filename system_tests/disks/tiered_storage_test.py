@@ -29,7 +29,7 @@ class TieredStorage(RackTest):
     def test_records_survive_an_outage_a_recovery_and_new_disks(self) -> None:
         """Each step begins with segments that exist only in the remote store."""
         with tempfile.TemporaryDirectory(prefix="rackspan-tiered-") as store:
-            spec = self.spec("a:2,b:1", settings=_settings(store))
+            spec = self.spec("a:2,b:1", settings=tiered_settings(store))
             with self.racks(spec, outages.ALLOWED, shared=False) as kafka:
                 for topic, scope in SCOPES.items():
                     self.topics(kafka).create(topic, ASSIGNMENT, **TIERED, **TWO_RACKS, **scope)
@@ -64,7 +64,8 @@ class TieredStorage(RackTest):
             kafka.wait_in_sync("all", {3})
 
 
-def _settings(store: str) -> dict[str, object]:
+def tiered_settings(store: str) -> dict[str, object]:
+    """Broker settings for a remote store in this folder."""
     (plugin,) = (artifact.file for artifact in artifacts("test") if artifact.name == "kafka-storage")
     return {
         **PATIENT,
