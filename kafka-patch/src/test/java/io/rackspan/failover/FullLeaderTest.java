@@ -52,6 +52,16 @@ final class FullLeaderTest {
     }
 
     @Test
+    void nothingMovesWhenSpaceIsFreedInTurn() {
+        try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
+            elected(cluster, low(1, true), low(2, true), low(3, true));
+            cluster.lowSpace = List.of(low(1, true));
+            cluster.run(1500);
+            assertEquals(List.of(), elected(cluster));
+        }
+    }
+
+    @Test
     void nothingMovesDuringAnotherOutage() {
         try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
             cluster.alterIsr(0, List.of(1, 2), Electable.NONE);

@@ -10,6 +10,7 @@ import io.rackspan.failover.BadDirectory;
 import io.rackspan.failover.LowSpace;
 import io.rackspan.failover.SlowDirectory;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -17,7 +18,7 @@ import java.util.function.Function;
 
 /**
  * What the brokers' last heartbeats said about their log directories. A disk counts as healthy only on the evidence of
- * a recent heartbeat. The controller's event thread writes, and any thread may read.
+ * a recent heartbeat. Used by the controller's event thread, except that any thread may call {@link #into}.
  */
 final class DiskReports {
 
@@ -27,11 +28,15 @@ final class DiskReports {
     /** A decision rests only on reports that are younger. Brokers send heartbeats every 2 s by default. */
     private static final long CURRENT_MS = 5000;
 
+    /** Retention frees the disks of all replicas at about the same time, and the first must not take all leaders. */
+    private static final long ROOM_MS = 2000;
+
     /** @param workingSinceMs the first of the unbroken series of heartbeats that reported no stall, or this one */
     private record Report(long atMs, long workingSinceMs, List<BadDirectory> bad, List<LowSpace> low,
                           List<SlowDirectory> slow) { }
 
     private final Map<Integer, Report> reports = new ConcurrentSkipListMap<>();
+    private final Map<Uuid, Long> lastLowMs = new HashMap<>();
     private final Time time;
 
     DiskReports(Time time) {
@@ -43,8 +48,10 @@ final class DiskReports {
         List<BadDirectory> bad = BadDirectory.in(heartbeat);
         Report before = current(heartbeat.brokerId());
         boolean continues = before != null && !stalls(before.bad) && !stalls(bad);
-        reports.put(heartbeat.brokerId(), new Report(nowMs, continues ? before.workingSinceMs : nowMs, bad,
-            LowSpace.in(heartbeat), SlowDirectory.in(heartbeat)));
+        List<LowSpace> low = LowSpace.in(heartbeat);
+        low.forEach(each -> lastLowMs.put(each.directory(), nowMs));
+        reports.put(heartbeat.brokerId(),
+            new Report(nowMs, continues ? before.workingSinceMs : nowMs, bad, low, SlowDirectory.in(heartbeat)));
     }
 
     /** The failed and stalled directories of all brokers. */
@@ -65,11 +72,10 @@ final class DiskReports {
         return report != null && report.atMs - report.workingSinceMs >= durationMs;
     }
 
-    /** True if the broker reports neither a stall nor little space in that directory. */
+    /** True if the broker has for a while reported neither a stall nor little space in that directory. */
     boolean hasRoom(int broker, Uuid directory) {
-        Report report = current(broker);
-        return report != null && !stalls(report.bad)
-            && report.low.stream().noneMatch(low -> low.directory().equals(directory));
+        Long lowMs = lastLowMs.get(directory);
+        return hasWorkedFor(broker, ROOM_MS) && (lowMs == null || reports.get(broker).atMs - lowMs >= ROOM_MS);
     }
 
     List<Uuid> fullDirectories(int broker) {
