@@ -15,6 +15,7 @@ from system_tests.lib.outages import EVERY_ORDER, SECONDS, TWO_RACKS
 from system_tests.lib.prometheus import Prometheus, needs_prometheus
 from system_tests.lib.writers import Writers
 
+_SETTINGS = SETTINGS | {"broker.session.timeout.ms": 12000}  # A restarted broker may wait for its session to expire.
 # A busy machine must not make a broker silent for this long. A disk is hung after five times that.
 _EARLY = {"broker.early.fencing.timeout.ms": 2500}
 _HUNG_S = 15.0
@@ -28,7 +29,7 @@ class StalledDisks(RackTest):
     @matrix(stock=[True, False])  # type: ignore[untyped-decorator]  # ducktape has no types
     def test_shared_stall_moves_no_leader(self, stock: bool) -> None:
         """Producers with acks=1 or without idempotence would show a move as lost or duplicated records."""
-        settings = SETTINGS if stock else SETTINGS | _EARLY
+        settings = _SETTINGS if stock else _SETTINGS | _EARLY
         spec = self.spec("a:1,b:1,c:1", distribution="stock" if stock else "", settings=settings)
         with self.racks(spec, outages.ALLOWED, shared=False) as kafka:
             mount_brokers(kafka)
@@ -54,7 +55,7 @@ class StalledDisks(RackTest):
     @needs_prometheus
     def test_slow_disk_is_named_and_drained(self) -> None:
         """Nothing moves until the operator runs the command that `status` prints."""
-        with self.racks(self.spec("a:1,b:1,c:1", settings=SETTINGS | _EARLY), outages.ALLOWED, shared=False) as kafka:
+        with self.racks(self.spec("a:1,b:1,c:1", settings=_SETTINGS | _EARLY), outages.ALLOWED, shared=False) as kafka:
             mount_brokers(kafka)
             prometheus = Prometheus(self.test_context, kafka)
             prometheus.start()

@@ -27,7 +27,7 @@ from system_tests.lib.writers import Writers
 _BYTES = 1024**3
 _RECORD_BYTES = 900_000
 _SETTINGS = {
-    "broker.session.timeout.ms": 60000,
+    "broker.session.timeout.ms": 12000,
     "replica.lag.time.max.ms": 600000,  # Only the rule for full followers can remove one in time.
     "broker.early.fencing.enable": False,  # A busy machine moves no leader.
     "auto.leader.rebalance.enable": False,
