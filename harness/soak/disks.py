@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import tempfile
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from itertools import cycle
@@ -12,10 +13,10 @@ from harness.cluster.node import KafkaNode
 from harness.cluster.readiness import NodeFailed
 from harness.common.wait import pause
 from harness.faults.base import fault as recorded
-from harness.faults.file_system import disk_low, mount_disks
+from harness.faults.file_system import disk_hung, disk_low, mount_disks
 from harness.faults.new_disk import replace_disk, wait_voters_missed
 from harness.faults.power import lose_unflushed, power_cut
-from harness.faults.process import heal
+from harness.faults.process import heal, nodes_down
 from harness.hosts.host import ProcessState
 from harness.recording.log_files import METADATA
 from harness.soak.place import FaultPlace
@@ -25,6 +26,7 @@ from harness.spec.links import milliseconds
 from harness.spec.topology import plan
 
 _BYTES = 2 * 1024**3
+_NOT_RESTORED = (".rackspan_disk_state", ".kafka_cleanshutdown", "rackspan-metadata-commit")
 
 
 def abilities(spec: ClusterSpec, file_systems: Sequence[FileSystem]) -> set[str]:
@@ -74,6 +76,20 @@ def run_low(place: FaultPlace, fault: ScheduledFault, target: str) -> None:
         pause(fault.seconds)
         if place.cluster.formatted_level >= 3:
             _require_running(place.cluster.select(names))
+
+
+def restore(place: FaultPlace, fault: ScheduledFault, target: str) -> None:
+    """Takes a broker back to a snapshot of some seconds ago, as the manual describes it. Raises RackspanError."""
+    (node,) = place.cluster.select(target)
+    with tempfile.TemporaryDirectory(dir=node.host.root) as backup:
+        with disk_hung(place.cluster, node.name, events=place.run, name="snapshot"):
+            node.host.run(["cp", "-a", f"{node.data_dir}/.", backup])
+        pause(fault.seconds)
+        with nodes_down(place.cluster, node.name, how="kill", events=place.run, name=fault.kind):
+            node.host.run(["find", f"{node.data_dir}/", "-mindepth", "1", "-delete"])
+            node.host.run(["cp", "-a", f"{backup}/.", node.data_dir])
+            node.host.run(["rm", "-f", *(f"{node.data_dir}/{name}" for name in _NOT_RESTORED)])
+            node.host.run(["sync", "--file-system", node.data_dir])
 
 
 def _require_running(nodes: Sequence[KafkaNode]) -> None:

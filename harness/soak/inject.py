@@ -20,7 +20,8 @@ from harness.faults.process import nodes_down
 from harness.faults.rolling import rolling_restart
 from harness.faults.settings import changed
 from harness.recording.degrades import DEGRADE
-from harness.soak.disks import cut_power_twice, is_mounted, known_start_failure_repaired, lose_rack, run_low
+from harness.soak.deletions import delete_behind_rack
+from harness.soak.disks import cut_power_twice, is_mounted, known_start_failure_repaired, lose_rack, restore, run_low
 from harness.soak.leaders import wait_for_leaders
 from harness.soak.outage import outage
 from harness.soak.place import FaultPlace as FaultPlace
@@ -51,6 +52,10 @@ def _inject(place: FaultPlace, fault: ScheduledFault) -> None:
             cut_power_twice(place, fault, _target(place, fault))
         case "disk_low":
             run_low(place, fault, _target(place, fault))
+        case "restore":
+            restore(place, fault, _target(place, fault))
+        case "delete_records":
+            delete_behind_rack(place, fault)
         case "lose_rack":
             lose_rack(place, fault)
         case "cut_behind_pause":

@@ -204,6 +204,8 @@ def words(fault: ScheduledFault) -> str:
         return f"rack {fault.target} loses every disk" + (", all nodes crash" if fault.whom == "all" else "")
     if fault.what == "lose_controller":
         return "the active controller loses its disk"
+    if fault.what == "delete_records":
+        return f"rack {fault.target} misses a deletion, and returns first after a crash of the others"
     if fault.what == "degrade":
         return f"power cut of rack {fault.other}{tail}, degrade to rack {fault.target}"
     whom = "" if fault.whom == "all" else f" {fault.whom}"

@@ -47,6 +47,8 @@ What = Literal[
     "lose_rack",
     "disk_slow",
     "disk_low",
+    "restore",
+    "delete_records",
 ]
 Whom = Literal["node", "rack", "pair", "leader", "controller", "all", "outage", "recovery"]
 Loses = Literal["", "disk", "unflushed"]
@@ -102,6 +104,7 @@ _RECOVERY: dict[Kind, int] = {
     ("kill_racks", "all"): 3,
     ("kill_racks_lose_data", "all"): 6,
     ("kill_cluster", "all"): 2,
+    ("delete_records", "rack"): 2,
     **{(what, "outage"): 2 for what in MINIMUMS},
     **{(what, "recovery"): 2 for what in MINIMUMS},
 }
@@ -119,6 +122,7 @@ _DISKS: dict[Kind, int] = {
     ("disk_low", "leader"): 3,
     ("disk_low", "node"): 3,
     ("disk_low", "all"): 4,
+    ("restore", "leader"): 3,
     ("disk_error", "node"): 4,
     ("disk_error", "controller"): 2,
     ("power_cut_twice", "rack"): 4,
@@ -135,6 +139,7 @@ _DISK_NEEDS: dict[What, str] = {
     "disk_hang": MOUNTED,
     "disk_slow": MOUNTED,
     "disk_low": MOUNTED,
+    "restore": MOUNTED,
     "disk_error": MOUNTED,
     "power_cut_twice": MOUNTED,
     "lose_controller": QUORUM,
@@ -216,7 +221,8 @@ def left_out(can: Collection[str]) -> list[str]:
 def without_degrades(kinds: Sequence[Kind]) -> tuple[Kind, ...]:
     """The kinds that a cluster can have whose topics require no racks, or that knows no degrades."""
     # Without a minimum of racks, elections are those of Apache Kafka, which may elect a broker that has lost its data.
-    return tuple(kind for kind in kinds if kind[0] not in ("degrade", *OUTAGES) and kind != ("lose_rack", "all"))
+    protected = ("degrade", "delete_records", *OUTAGES)
+    return tuple(kind for kind in kinds if kind[0] not in protected and kind != ("lose_rack", "all"))
 
 
 def schedule(

@@ -259,7 +259,7 @@ def _soak(out: Path, full: bool) -> Sequence[str]:
     ) + ("cut:rack,cut_one_way,stagger" if backend == "netns" else "pause:rack,pause:controller,change_config")
     short = ("--cycles", "4", "--faults-per-cycle", "5", "--rate", "20", "--saturate", "0", "--faults", faults)
     disks = () if obstacle("ext4") or obstacle("xfs") else ("--disks", "ext4,xfs")
-    cycles = ("--cycles", "24", "--faults-per-cycle", "2", *disks) if full else short
+    cycles = ("--cycles", "24", "--faults-per-cycle", "3", *disks) if full else short
     return (_COMMAND, "soak", "--seed", str(first_seed() + 1), *cycles, "--backend", backend, "--out", str(out))
 
 

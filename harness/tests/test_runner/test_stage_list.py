@@ -68,7 +68,7 @@ def test_the_default_says_what_it_skips() -> None:
 
 
 def test_the_soak_has_four_cycles_by_default_and_24_with_full() -> None:
-    for full, expected in ((False, "--cycles 4 --faults-per-cycle 5"), (True, "--cycles 24 --faults-per-cycle 2")):
+    for full, expected in ((False, "--cycles 4 --faults-per-cycle 5"), (True, "--cycles 24 --faults-per-cycle 3")):
         soak = next(item.stage() for item in all_stages(Path("results"), full) if item.name == "soak")
         assert expected in " ".join(soak.command)
 
