@@ -78,6 +78,7 @@ class RebuildReplica(RackTest):
         drain, ok_to_stop = _commands(report)
         removal = re.search(r"^Stop broker (\d+), and move .*\n(.*)", report, re.MULTILINE)
         assert removal, report
+        assert removal[2].split() == ["accounts-0", "orders-0", _CHECKPOINT], report
         (undo,) = _commands(self._shell(kafka, drain))
         self._shell(kafka, ok_to_stop)
         self._restart_without(kafka, int(removal[1]), removal[2].split())

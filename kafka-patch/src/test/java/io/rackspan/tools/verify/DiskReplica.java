@@ -100,20 +100,24 @@ final class DiskReplica implements Replica {
     void copy(DiskReplica leader, long from) throws IOException {
         if (from <= Math.max(start(), leader.start())) {
             createIndexes();
-            var first = (MemoryRecords) leader.fetch(leader.start(), 1, IsolationLevel.READ_UNCOMMITTED).records();
-            log.truncateFullyAndStartAt(Math.min(leader.start(), first.firstBatch().baseOffset()), Optional.empty());
+            long firstBase = leader.batchAt(0).firstBatch().baseOffset();
+            log.truncateFullyAndStartAt(Math.min(leader.start(), firstBase), Optional.empty());
         } else {
             log.truncateTo(from);
         }
         for (int batches = 1; end() < leader.end(); batches++) {
-            log.appendAsFollower((MemoryRecords) leader.fetch(end(), 1, IsolationLevel.READ_UNCOMMITTED).records(),
-                Integer.MAX_VALUE);
+            log.appendAsFollower(leader.batchAt(end()), Integer.MAX_VALUE);
             if (batches % 10 == 0 || end() == leader.end()) {
                 log.roll();
             }
         }
         log.updateHighWatermark(end());
         log.maybeIncrementLogStartOffset(leader.start(), LogStartOffsetIncrementReason.LeaderOffsetIncremented);
+    }
+
+    /** The first batch that contains or follows an offset. It can begin before the log start. */
+    private MemoryRecords batchAt(long offset) throws IOException {
+        return (MemoryRecords) fetch(Math.max(offset, start()), 1, IsolationLevel.READ_UNCOMMITTED).records();
     }
 
     @Override

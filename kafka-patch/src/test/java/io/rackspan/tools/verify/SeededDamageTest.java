@@ -207,8 +207,8 @@ final class SeededDamageTest extends ThreeReplicas {
             assertFalse(outcome.equals("rebuild") && result.names(good), "A good replica is rebuilt: " + context);
             for (int intact : result.intact()) {
                 long from = Math.max(replicas.get(good).start(), isTrimmed(intact) ? replicas.get(intact).start() : 0);
-                // Only some replicas know of an open transaction whose records were all deleted.
-                boolean isBlocked = replicas.get(intact).log.lastStableOffset() == replicas.get(intact).start();
+                // An open transaction that began before the log start blocks only the replicas that saw it begin.
+                boolean isBlocked = replicas.get(intact).log.lastStableOffset() <= replicas.get(intact).start();
                 long stable = isBlocked ? from : replicas.get(good).log.lastStableOffset();
                 assertEquals(content(good, from, stable), content(intact, from, stable),
                     intact + " is not intact: " + context);
