@@ -43,11 +43,12 @@ class Repair(RackTest):
             printed.run(kafka.node("a1"), advice, "preflight --set min.insync.racks=2", code=1)
             printed.run(kafka.node("a1"), advice, "--execute")
             wait_reassigned(kafka.kafka, "narrow", wanted)
-            printed.run(kafka.node("a1"), advice, "preflight --set min.insync.racks=2")
-            self.topics(kafka).set("narrow", "min.insync.racks", 2)
-            acks = writer.end()
             assert ask(kafka, "audit")[0] == 0
             assert answers(ask(kafka, *lose)[1]) == planned
+            printed.run(kafka.node("a1"), advice, "preflight --set min.insync.racks=2")
+            self.topics(kafka).set("narrow", "min.insync.racks", 2)
+            expect.all_acknowledged(self.produce(kafka, "after", "narrow", RATE), RATE)
+            acks = writer.end()
             assert set(acks.counts) == {("OK", "")}, acks.counts
             expect.once_each([acks], self.read(kafka, "narrow"))
 
