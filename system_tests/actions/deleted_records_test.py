@@ -5,9 +5,6 @@ from __future__ import annotations
 import tempfile
 from functools import partial
 
-from confluent_kafka import TopicPartition
-from confluent_kafka.admin import AdminClient
-
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from system_tests.disks.tiered_storage_test import TIERED, tiered_settings
@@ -36,7 +33,7 @@ class DeletedRecords(RackTest):
                 values.write(kafka, "reused", "missed", RECORDS)
                 offsets = dict.fromkeys(("equal", "longest", "eligible", "unclean", "crashed", "tiered"), DELETED)
                 offsets |= {"purged": RECORDS, "reused": 2 * RECORDS}
-                _delete(kafka, offsets)
+                values.delete(kafka, offsets)
                 kafka.kafka.kill(["a1", "b1"])
                 logs |= {topic: logs[topic][offset:] for topic, offset in offsets.items()}
 
@@ -85,10 +82,3 @@ class DeletedRecords(RackTest):
         wait_for("the records to expire", lambda: not values.read(kafka, "expired"), SECONDS)
         self.topics(kafka).unset("expired", "retention.ms")
         logs["expired"] = []
-
-
-def _delete(kafka: KafkaRacks, offsets: dict[str, int]) -> None:
-    admin = AdminClient({"bootstrap.servers": kafka.bootstrap, "log_level": 0})
-    wanted = [TopicPartition(topic, 0, offset) for topic, offset in offsets.items()]
-    for deletion in admin.delete_records(wanted, request_timeout=SECONDS).values():
-        deletion.result(SECONDS)

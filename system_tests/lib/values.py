@@ -5,6 +5,7 @@ from __future__ import annotations
 import shlex
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Message, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient
 
 from harness.cluster.node import KafkaNode
 from harness.common.wait import Pending, WaitTimeout, wait_for
@@ -69,3 +70,11 @@ def expect_logs(kafka: KafkaRacks, logs: dict[str, list[str]]) -> None:
 def in_data_dir(node: KafkaNode, command: str) -> str:
     """Runs a shell command in a node's data directory, and returns its output. Raises RackspanError."""
     return node.host.run(["sh", "-c", f"cd {shlex.quote(node.data_dir)} && {command}"])
+
+
+def delete(kafka: KafkaRacks, offsets: dict[str, int]) -> None:
+    """Deletes the records below an offset of each topic."""
+    admin = AdminClient({"bootstrap.servers": kafka.bootstrap, "log_level": 0})
+    wanted = [TopicPartition(topic, 0, offset) for topic, offset in offsets.items()]
+    for deletion in admin.delete_records(wanted, request_timeout=SECONDS).values():
+        deletion.result(SECONDS)

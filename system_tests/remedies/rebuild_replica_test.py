@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import shlex
 import shutil
@@ -16,7 +17,7 @@ from harness.hosts.host import exports
 from harness.spec.profiles import TIMEOUTS_ONLY
 from system_tests.disks.damage import lose_batch
 from system_tests.disks.verify_test import verify, wait_in_sync
-from system_tests.lib import expect, outages
+from system_tests.lib import expect, outages, values
 from system_tests.lib.base import RackTest
 from system_tests.lib.outages import SECONDS, TWO_RACKS
 from system_tests.upgrade.rolling_test import RESTARTS
@@ -44,6 +45,25 @@ class RebuildReplica(RackTest):
             verify(kafka, 0)
             assert {p.leader for p in kafka.kafka.view().partitions if p.topic in _RECORDS} == {2}
             assert {topic: _read(kafka, topic) for topic in _RECORDS} == _RECORDS
+
+    def test_a_deletion_that_the_leader_has_missed_is_repeated(self) -> None:
+        """Only broker 3 has the later log start, as after an election of an earlier release."""
+        spec = self.spec("a:1,b:1,c:1", settings=TIMEOUTS_ONLY)
+        with self.racks(spec, (*outages.ALLOWED, *RESTARTS), shared=False) as kafka:
+            self.topics(kafka).create("orders", [[2, 1, 3]], **TWO_RACKS)
+            written = values.write(kafka, "orders", "order", 5)
+            node = kafka.broker(3)
+            kafka.kafka.stop(node.name)
+            node.host.write(f"{node.data_dir}/log-start-offset-checkpoint", "0\n1\norders 0 2\n")
+            kafka.kafka.start(node.name)
+            wait_in_sync(kafka)
+            found = {(f["kind"], f["cure"]) for f in verify(kafka, 1)["findings"]}
+            assert found == {("missing-start", "inspect"), ("extra", "inspect")}, found
+            deletion = {"version": 1, "partitions": [{"topic": "orders", "partition": 0, "offset": 2}]}
+            node.host.write(f"{node.host.root}/offsets.json", json.dumps(deletion))
+            kafka.tool("kafka-delete-records.sh", "--offset-json-file", f"{node.host.root}/offsets.json")
+            verify(kafka, 0)
+            values.expect_logs(kafka, {"orders": written[2:]})
 
     def _write(self, kafka: KafkaRacks) -> None:
         client = {"bootstrap.servers": kafka.bootstrap, "log_level": 0, "enable.idempotence": True}

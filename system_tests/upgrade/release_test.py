@@ -1,14 +1,15 @@
-"""A rolling upgrade from the previous release at level 2, under load."""
+"""Rolling upgrades from earlier releases, and rollbacks to them, under load."""
 
 from __future__ import annotations
 
-from system_tests.lib import acks, outages
+from system_tests.lib import acks, outages, values
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS
 from system_tests.lib.releases import needs_release, release
 from system_tests.lib.writers import Writers
 
-PREVIOUS = "261ad5f"
+PREVIOUS = "261ad5f"  # 4.3.1-1, whose highest level is 2
+THIRD = "18fb57f6"  # 4.3.1-3
 
 
 class ReleaseUpgrade(RackTest):
@@ -56,3 +57,31 @@ class ReleaseUpgrade(RackTest):
                 kafka.kafka.wait_in_sync()
                 writers.wait_writable()
             writers.finish()
+
+    @needs_release(THIRD)
+    def test_release_3_is_upgraded_and_starts_again_after_a_crash(self) -> None:
+        """It reads the metadata of a missed deletion, and the files that a clean shutdown would have removed."""
+        current, third = self.spec("a:1").distribution, str(release(THIRD).home)
+        spec = self.spec("a:1,b:1,c:1", distribution=third, settings=PATIENT)
+        with self.racks(spec, outages.ALLOWED, shared=False) as kafka:
+            writers = Writers(self, kafka)
+            writers.add("all", EVERY_ORDER, "all", **TWO_RACKS)
+            writers.add("quorum", EVERY_ORDER, acks.QUORUM, **TWO_RACKS)
+            self.topics(kafka).create("trimmed", [[1, 2, 3]], **TWO_RACKS)
+            written = values.write(kafka, "trimmed", "record", 10)
+            for name in ("a1", "ctrl-1", "b1", "c1"):
+                writers.wait_writable()
+                kafka.kafka.stop(name)
+                if name == "c1":
+                    values.delete(kafka, {"trimmed": 4})
+                kafka.kafka.start(name, distribution=current)
+                kafka.kafka.wait_in_sync()
+            values.expect_logs(kafka, {"trimmed": written[4:]})
+
+            kafka.kafka.kill("all")
+            kafka.kafka.start("all", distribution=third)
+            kafka.kafka.wait_in_sync(outages.SECONDS)
+            writers.wait_writable()
+            writers.finish()
+            # That release may lose a log start in a crash.
+            assert values.read(kafka, "trimmed") in (written, written[4:])
