@@ -10,7 +10,6 @@ import io.rackspan.prediction.ClusterView;
 
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -77,7 +76,8 @@ record DiskWarnings(List<BadDirectory> bad, List<LowSpace> low, List<SlowDirecto
     }
 
     private static void addLow(Output output, LowSpace space) {
-        String sizes = size(space.freeBytes()) + " are free, and the reserve is " + size(space.reserveBytes()) + ". ";
+        String sizes = Report.size(space.freeBytes()) + " are free, and the reserve is "
+            + Report.size(space.reserveBytes()) + ". ";
         output.warn(space.isFull() ? FULL : "filling-directory", name(space.broker(), space.path())
             + (space.isFull() ? " is full: " + sizes + "Its partitions reject writes unless replicas with room can "
                 + "take over. " : " is nearly full: " + sizes) + FREE_SPACE);
@@ -109,9 +109,5 @@ record DiskWarnings(List<BadDirectory> bad, List<LowSpace> low, List<SlowDirecto
 
     private static String name(int broker, String path) {
         return "Log directory " + path + " of broker " + broker;
-    }
-
-    private static String size(long bytes) {
-        return String.format(Locale.ROOT, "%.1f MiB", bytes / 1048576.0);
     }
 }

@@ -62,7 +62,7 @@ record VerifyReport(List<Result> results, long bytesRead, long elapsedMs) {
             "not checked on broker " + each.broker + " (" + each.reason + ")", each.topic + "-" + each.partition));
         sampled.forEach(name -> report.finding("partition",
             "compaction has removed many different records, so only a random share of them was compared", name));
-        report.note(String.format(Locale.ROOT, "Read %s in %.1f s.", size(bytesRead), elapsedMs / 1000.0));
+        report.note(String.format(Locale.ROOT, "Read %s in %.1f s.", Report.size(bytesRead), elapsedMs / 1000.0));
         if (damaged.stream().anyMatch(each -> !each.target().cleanup().isCompacted()
             && each.findings().stream().anyMatch(found -> found.kind() == Finding.Kind.MISSING))) {
             report.note("If a topic was compacted in the past, verify it with --was-compacted.");
@@ -107,9 +107,5 @@ record VerifyReport(List<Result> results, long bytesRead, long elapsedMs) {
 
     static String name(Result result) {
         return result.target().id().topicPartition().toString();
-    }
-
-    static String size(long bytes) {
-        return String.format(Locale.ROOT, "%.1f MB", bytes / 1e6);
     }
 }

@@ -88,7 +88,7 @@ final class VerifyVerb implements Verb {
         verifier.skip(Ports.unreachable(brokers.values()));
         long began = Time.SYSTEM.hiResClockMs();
         List<Result> results = verifier.verify(targets, done -> System.err.println("Verified " + done + " of "
-            + Report.count(targets.size(), "partition") + "; read " + VerifyReport.size(verifier.bytesRead()) + "."));
+            + Report.count(targets.size(), "partition") + "; read " + Report.size(verifier.bytesRead()) + "."));
         return new VerifyReport(results, verifier.bytesRead(), Time.SYSTEM.hiResClockMs() - began).print(call.output());
     }
 
