@@ -80,6 +80,30 @@ final class SeededDamageTest extends ThreeReplicas {
         checkAdvice();
     }
 
+    static IntStream fewerSeeds() {
+        return IntStream.range(0, SEEDS / 2);
+    }
+
+    /** Brokers 0 and 1 are damaged in the same segment. Broker 2 is not verified, and has the right records. */
+    @ParameterizedTest
+    @MethodSource("fewerSeeds")
+    void oneDamageDoesNotHideAnother(int seed) throws Exception {
+        random = new Random(new Random(seed).nextLong());
+        cleanup = seed % 4 == 0 ? cleanup : COMPACTED;
+        keyCount = 60;
+        for (int round = 0; round < 3; round++) {
+            write();
+        }
+        long segment = replicas.get(0).log.logSegments().get(random.nextInt(3)).baseOffset();
+        Damage loss = List.of(Damage.LOST_SEGMENT, Damage.LOST_BATCH, Damage.CUT_SEGMENT).get(seed % 3);
+        damageSegment(1, loss, segment);
+        damageSegment(0, random.nextBoolean() ? Damage.CHANGED_BYTE : Damage.CUT_SEGMENT, segment);
+        assigned = List.of(0, 1);
+        if (!verify().findings().isEmpty()) { // Both can have lost the same records without a trace.
+            checkAdvice();
+        }
+    }
+
     private void runRound() throws Exception {
         write();
         time.sleep(ROUND_MS);
@@ -165,11 +189,14 @@ final class SeededDamageTest extends ThreeReplicas {
         DiskReplica replica = replicas.get(broker);
         List<Long> segments = replica.log.logSegments().stream().map(LogSegment::baseOffset).toList();
         if (segments.size() > 1 && read(broker, 0, IsolationLevel.READ_UNCOMMITTED) != null) {
-            long segment = segments.get(random.nextInt(segments.size() - 1));
-            history.add(damage + " in segment " + segment + " of " + broker);
-            bad.add(broker);
-            replica.whileStopped(() -> damage.apply(replica, segment, random));
+            damageSegment(broker, damage, segments.get(random.nextInt(segments.size() - 1)));
         }
+    }
+
+    private void damageSegment(int broker, Damage damage, long segment) throws IOException {
+        history.add(damage + " in segment " + segment + " of " + broker);
+        bad.add(broker);
+        replicas.get(broker).whileStopped(() -> damage.apply(replicas.get(broker), segment, random));
     }
 
     private void stayAwayUntilTombstonesExpire(int broker) throws Exception {
@@ -203,7 +230,7 @@ final class SeededDamageTest extends ThreeReplicas {
         }
         String outcome = result.findings().isEmpty() ? "clean" : result.intact().isEmpty() ? "inspect" : "rebuild";
         OUTCOMES.merge(outcome, 1, Integer::sum);
-        for (int good : assigned.stream().filter(broker -> !bad.contains(broker)).toList()) {
+        for (int good : IntStream.range(0, replicas.size()).filter(broker -> !bad.contains(broker)).toArray()) {
             assertFalse(outcome.equals("rebuild") && result.names(good), "A good replica is rebuilt: " + context);
             for (int intact : result.intact()) {
                 long from = Math.max(replicas.get(good).start(), isTrimmed(intact) ? replicas.get(intact).start() : 0);

@@ -29,6 +29,9 @@ final class Batch {
     final long producerId;
     final long timestamp;
     final boolean isEmpty;
+
+    /** True if compaction has removed none of its records. */
+    final boolean isWhole;
     final boolean isTransactional;
     final boolean isAbort;
     State state;
@@ -51,6 +54,7 @@ final class Batch {
         timestamp = batch.maxTimestamp();
         leaderEpoch = batch.partitionLeaderEpoch();
         isEmpty = Objects.equals(batch.countOrNull(), 0);
+        isWhole = Objects.requireNonNullElse(batch.countOrNull(), 1) == next - base;
         isTransactional = batch.isTransactional();
         isAbort = batch.isControlBatch() && !isEmpty && markerType(batch.iterator().next().key()) == ABORT;
         state = batch.isControlBatch() ? State.MARKER : State.UNDECIDED;

@@ -21,6 +21,7 @@ final class Comparison {
     private final AbortedRanges aborted;
     private final Transactions transactions;
     private final LogStarts starts;
+    private final Set<Integer> doubted = new HashSet<>();
 
     Comparison(Target target, List<ReplicaReader> readers, Findings findings, MissingKeys keys, AbortedRanges aborted,
                long nowMs) {
@@ -41,7 +42,9 @@ final class Comparison {
         }
         readers.forEach(reader -> reader.advanceTo(end)); // Finds stray bytes behind the last batch.
         transactions.finish(stableOffsets);
-        return starts.finish(findings);
+        doubted.addAll(transactions.doubted());
+        doubted.addAll(starts.finish(findings));
+        return doubted;
     }
 
     private long step(long from, long end) {
@@ -60,7 +63,16 @@ final class Comparison {
             }
         }
         compare(holders, holders.size() == readers.size() ? List.of() : lacking(holders, from), from, to);
+        if (mayHideOnlyCopy(holders, from)) {
+            readers.forEach(reader -> doubted.add(reader.broker));
+        }
         return to;
+    }
+
+    /** True if a damaged range may contain records that no replica can serve. Nothing then shows that they may go. */
+    private boolean mayHideOnlyCopy(List<ReplicaReader> holders, long offset) {
+        return readers.stream().anyMatch(reader -> reader.isDamagedAt(offset))
+            && holders.stream().noneMatch(holder -> !isCompacted || holder.head().isWhole);
     }
 
     /** The replicas that do not have an offset, although neither retention nor known damage explains that. */

@@ -70,6 +70,11 @@ final class PartitionCheck {
             forEachAvailable(broker -> watermarks.put(broker, replicas.apply(broker).end()));
         }
         long end = watermarks.values().stream().max(Long::compare).orElse(0L);
+        forEachAvailable(broker -> {
+            if (watermarks.get(broker) < 0) {
+                doubtShorterThan(replicas.apply(broker).end());
+            }
+        });
         Map<Integer, Long> stableBeforeEnd = Map.copyOf(stableOffsets);
         Findings findings = new Findings();
         List<ReplicaReader> readers = new ArrayList<>();
@@ -82,6 +87,15 @@ final class PartitionCheck {
             .forEach(reader -> unchecked.put(reader.broker, reader.failure()));
         keys.endPass(unchecked.keySet());
         return findings.all();
+    }
+
+    /** A replica whose high watermark is unknown may have committed records up to its end, beyond the pass. */
+    private void doubtShorterThan(long end) {
+        forEachAvailable(broker -> {
+            if (replicas.apply(broker).end() < end) {
+                doubted.add(broker);
+            }
+        });
     }
 
     private interface Step {

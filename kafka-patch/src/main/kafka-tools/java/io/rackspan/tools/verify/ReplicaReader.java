@@ -28,6 +28,7 @@ final class ReplicaReader {
     private long next;
     private long minBase;
     private long skippedTo;
+    private long damagedTo;
     private long bytes;
     private int damages;
     private boolean isFinished;
@@ -68,6 +69,11 @@ final class ReplicaReader {
     /** A gap below this offset means nothing: that part was deleted, unreadable or not read. */
     long skippedTo() {
         return skippedTo;
+    }
+
+    /** True if the offset to which the reader was advanced lies in a range that it has skipped because of damage. */
+    boolean isDamagedAt(long offset) {
+        return start <= offset && offset < damagedTo;
     }
 
     /** The size of the batches that were read. */
@@ -186,6 +192,7 @@ final class ReplicaReader {
             }
         }
         findings.add(broker, Finding.Kind.CORRUPT, next, Math.max(resume, next + 1));
+        damagedTo = resume;
         skipTo(resume);
     }
 

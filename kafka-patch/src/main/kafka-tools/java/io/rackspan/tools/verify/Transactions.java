@@ -40,6 +40,7 @@ final class Transactions {
     private final Map<Long, Map<ReplicaReader, Open>> openByProducer = new HashMap<>();
     private final Map<Owner, LostMarker> lostMarkers = new HashMap<>();
     private final Map<Long, Long> lastAborts = new HashMap<>();
+    private final Set<Integer> doubted = new HashSet<>();
     private final boolean isCompacted;
     private final Findings findings;
     private final AbortedRanges aborted;
@@ -109,10 +110,18 @@ final class Transactions {
         Range wrong = open.presented.get(marker.isAbort ? State.COMMITTED : State.ABORTED);
         if (wrong != null) {
             findings.add(broker, marker.isAbort ? Kind.NOT_ABORTED : Kind.NOT_COMMITTED, wrong.from, wrong.to);
+            if (!marker.isAbort) {
+                doubted.addAll(open.lacking);
+            }
         }
         if (isCompacted && marker.isAbort && (wrong != null || open.presented.containsKey(State.UNDECIDED))) {
             aborted.add(marker.producerId, open.range.from, marker.base);
         }
+    }
+
+    /** The replicas that lack committed batches whose keys may not have been compared, because they seemed aborted. */
+    Set<Integer> doubted() {
+        return doubted;
     }
 
     /** No checksum covers a base offset. If a replica has its lost marker further on, either offset can be wrong. */
