@@ -26,7 +26,7 @@ from harness.spec.links import milliseconds
 from harness.spec.topology import plan
 
 _BYTES = 2 * 1024**3
-_NOT_RESTORED = (".rackspan_disk_state", ".kafka_cleanshutdown", "rackspan-metadata-commit")
+_NOT_RESTORED = (".rackspan_disk_state", ".kafka_cleanshutdown")
 
 
 def abilities(spec: ClusterSpec, file_systems: Sequence[FileSystem]) -> set[str]:

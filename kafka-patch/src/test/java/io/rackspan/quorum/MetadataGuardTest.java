@@ -2,6 +2,7 @@
 package io.rackspan.quorum;
 
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.metadata.BrokerRegistrationChangeRecord;
 import org.apache.kafka.common.metadata.ConfigRecord;
@@ -13,6 +14,7 @@ import org.apache.kafka.common.metadata.RegisterBrokerRecord;
 import org.apache.kafka.common.metadata.RegisterControllerRecord;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.server.common.OffsetAndEpoch;
+import org.apache.kafka.snapshot.RawSnapshotWriter;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -261,6 +263,37 @@ final class MetadataGuardTest {
             .setRecords(batch(3, 3, topic("orders")))));
         assertFalse(node.guard.compare(other.setHighWatermark(-1)));
         assertStops(() -> node.guard.compare(other.setHighWatermark(9)));
+    }
+
+    @Test
+    void snapshotOfLostNoOpsStopsTheNode() throws IOException {
+        node.append(3, new NoOpRecord());
+        node.append(3, new NoOpRecord());
+        node.append(3, new NoOpRecord());
+        node.commit(node.end());
+        try (RawSnapshotWriter snapshot = node.log.createNewSnapshot(new OffsetAndEpoch(7, 3)).orElseThrow()) {
+            snapshot.freeze();
+        }
+        restart(BROKER);
+        assertStops(() -> node.log.truncateTo(6));
+        node.log.truncateTo(7);
+    }
+
+    @Test
+    void changesInPlaceOfNoOpsOfAReusedEpochAreNoticed() throws IOException {
+        for (int offset = 5; offset < 9; offset++) {
+            node.append(3, new NoOpRecord());
+        }
+        node.guard.compareLastCommonRecord(at -> leaderWithEnd(7, at, new NoOpRecord()));
+        assertStops(() -> node.guard.compareLastCommonRecord(at -> leaderWithEnd(7, at, topic("other"))));
+        assertStops(() -> node.guard.compareLastCommonRecord(at -> leaderWithEnd(20, at, topic("other"))));
+    }
+
+    /** The response of a leader whose epoch 3 ends at this offset, and consists of such records. */
+    private static PartitionData leaderWithEnd(long end, OffsetAndEpoch at, ApiMessage record) {
+        PartitionData response = new PartitionData().setHighWatermark(30);
+        return at.offset() > end ? response.setDivergingEpoch(new EpochEndOffset().setEpoch(3).setEndOffset(end))
+            : response.setRecords(batch(at.offset(), at.offset() == end ? 4 : 3, record));
     }
 
     @Test

@@ -50,6 +50,14 @@ public final class MetadataGuard implements MetadataPublisher {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataGuard.class);
     private static final String PROCEDURE = "'Recover from lost metadata' in docs/operations/replace.md";
 
+    /** Bounds the search for the last common record, which a controller may have replaced by a snapshot. */
+    private static final int MAX_FETCHES = 10;
+
+    /** Fetches the batch at a position from the active controller. */
+    interface Leader {
+        PartitionData fetch(OffsetAndEpoch position) throws IOException;
+    }
+
     /** The queries of the local metadata log, whose type differs between Kafka versions. */
     public record Log(LongSupplier startOffset, IntSupplier lastEpoch, IntFunction<OffsetAndEpoch> endOfEpoch,
                       LongFunction<LogFetchInfo> read) { }
@@ -110,7 +118,8 @@ public final class MetadataGuard implements MetadataPublisher {
                 case "truncateToEndOffset" -> {
                     return InvocationHandler.invokeDefault(proxy, method, args); // Calls truncateTo.
                 }
-                case "truncateTo" -> beforeTruncation((Long) args[0]);
+                case "truncateTo" ->
+                    beforeTruncation((Long) args[0], (Optional<?>) invoke(type.getMethod("latestSnapshotId"), raftLog));
                 case "createNewSnapshotUnchecked" -> beforeSnapshotFetch((OffsetAndEpoch) args[0]);
                 case "appendAsLeader" -> hasUnflushedAppend = true;
                 case "flush" -> hasUnflushedAppend = false;
@@ -137,9 +146,14 @@ public final class MetadataGuard implements MetadataPublisher {
         }
     }
 
-    private synchronized void beforeTruncation(long offset) {
+    private synchronized void beforeTruncation(long offset, Optional<?> latestSnapshot) {
         if (isGuarding() && offset <= committed.offset() && hasCommittedChange()) {
             throw wentBack("the active controller's log differs from offset " + offset);
+        }
+        // The node would load that snapshot, and then skip the quorum's records below its end.
+        if (isActive && latestSnapshot.orElse(null) instanceof OffsetAndEpoch end && offset < end.offset()) {
+            throw lost("This node has a snapshot up to offset " + end.offset() + ", but the active controller's log "
+                + "differs from offset " + offset);
         }
     }
 
@@ -211,6 +225,7 @@ public final class MetadataGuard implements MetadataPublisher {
                             controller, epoch, log.lastEpoch.getAsInt(), PROCEDURE);
                     }
                     if (epoch >= committed.epoch() && compare(probe.fetch(controller, epoch, committed))) {
+                        compareLastCommonRecord(position -> probe.fetch(controller, epoch, position));
                         return;
                     }
                 } catch (IOException e) {
@@ -234,9 +249,40 @@ public final class MetadataGuard implements MetadataPublisher {
         return true;
     }
 
+    /**
+     * Compares the last record that Raft takes to be in both logs. If the quorum has reused its epoch, the node would
+     * keep its own no-ops and never fetch the changes in their place.
+     */
+    void compareLastCommonRecord(Leader leader) throws IOException {
+        long end = log.endOfEpoch.apply(log.lastEpoch.getAsInt()).offset();
+        for (int fetches = 0; fetches < MAX_FETCHES && end > committed.offset() + 1; fetches++) {
+            var ours = log.read.apply(end - 1).records.batches().iterator().next();
+            PartitionData response = leader.fetch(new OffsetAndEpoch(end - 1, ours.partitionLeaderEpoch()));
+            if (response.errorCode() != Errors.NONE.code()) {
+                return;
+            }
+            var theirs = FetchResponse.recordsOrFail(response).batches().iterator();
+            var their = theirs.hasNext() ? theirs.next() : null;
+            if (their != null && their.partitionLeaderEpoch() == ours.partitionLeaderEpoch()) {
+                if (their.checksum() != ours.checksum()) {
+                    throw lost("The active controller has another record than this node at offset " + (end - 1)
+                        + " of epoch " + ours.partitionLeaderEpoch());
+                }
+                return;
+            }
+            var diverging = response.divergingEpoch();
+            end = diverging.epoch() < 0 ? ours.baseOffset() : Math.min(ours.baseOffset(),
+                Math.min(diverging.endOffset(), log.endOfEpoch.apply(diverging.epoch()).offset()));
+        }
+    }
+
     private KafkaException wentBack(String observed) {
-        return new KafkaException("The controller quorum has lost committed metadata. This node saw a change committed "
-            + "at offset " + committed.offset() + " of epoch " + committed.epoch() + ", but " + observed
+        return lost("This node saw a change committed at offset " + committed.offset() + " of epoch "
+            + committed.epoch() + ", but " + observed);
+    }
+
+    private KafkaException lost(String evidence) {
+        return new KafkaException("The controller quorum has lost committed metadata. " + evidence
             + ". The node stops to keep its logs. " + advice());
     }
 
