@@ -14,7 +14,7 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
-from harness.faults.file_system import disk_low, disks_of, reserve_of
+from harness.faults.file_system import disk_low, disks_of, mount_disks, reserve_of
 from system_tests.lib import acks, expect, outages, printed
 from system_tests.lib.base import RackTest
 from system_tests.lib.bulk import BulkProducer, expect_once_in_order
@@ -124,6 +124,28 @@ class FullDisk(RackTest):
                 wait_for("more space", lambda: shutil.disk_usage(disk.directory).free > 2 * reserve_of(disk), SECONDS)
             assert _read_as_group(kafka, "unique") == list(range(_OLD + 1))
             assert _read_as_group(kafka, "repeated") == [0, _OLD]
+
+    @needs_disks("xfs")
+    def test_preallocated_blocks_of_xfs_do_not_count_as_used(self) -> None:
+        """XFS allocates up to as much again behind each growing segment."""
+        with self.racks(self.spec("a:1", settings=_SETTINGS), shared=False) as kafka:
+            mount_disks(kafka.kafka, "a1", "xfs", _BYTES)
+            (disk,) = disks_of(kafka.kafka, "a1")
+            self.topics(kafka).create("bulk", [[1]] * 8)
+            disk.leave_free(_BYTES // 2)
+            room = shutil.disk_usage(disk.directory).free - reserve_of(disk)
+            bulk = [BulkProducer(kafka.bootstrap, "bulk", partition, _RECORD_BYTES) for partition in range(8)]
+
+            def is_filled() -> bool | Pending:
+                written = _RECORD_BYTES * sum(producer.acknowledged for producer in bulk)
+                return written > 0.97 * room or Pending(f"{written} of {room} bytes")
+
+            with ExitStack() as load:
+                for producer in bulk:
+                    load.enter_context(producer)
+                wait_for("records to fill the disk", is_filled, SECONDS)
+                disk.make_room()
+            expect_once_in_order(kafka.bootstrap, bulk)
 
     def _create(self, kafka: KafkaRacks, topic: str) -> None:
         self.topics(kafka).create(topic, [[1, 2, 3]], **TWO_RACKS, **_ROLLING)

@@ -38,6 +38,7 @@ import static org.apache.kafka.common.protocol.Errors.NOT_ENOUGH_REPLICAS;
 import static org.apache.kafka.storage.internals.log.WatchedDisk.RESERVE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -165,6 +166,36 @@ final class FullDiskTest extends StalledFollowerTest {
         assertEquals(NOT_ENOUGH_REPLICAS, error(broker.produce(-1)));
         request(2, 2, 0);
         assertEquals(List.of(), proposed(), "it has reached the high watermark, but cannot follow");
+    }
+
+    @Test
+    void fullFollowerWithEveryRecordRejoins() {
+        lead(TWO_RACKS, 1, 2, 3);
+        broker.controllerChangesIsr(List.of(1, 2));
+        request(3, 1, 0);
+        accept(1, 2, 3);
+    }
+
+    @Test
+    void smallBatchesThatMayExpandCauseMeasurements() {
+        lead(Map.of("compression.type", "uncompressed"), 1);
+        try (WatchedDisk disk = disk()) {
+            disk.setFree(2 * RESERVE);
+            disk.use(RESERVE + 1);
+            assertEquals(NOT_ENOUGH_REPLICAS, error(broker.produce(1)));
+        }
+    }
+
+    @Test
+    void newPartitionsAvoidAFullDirectory() {
+        lead(Map.of(), 1);
+        String full = broker.partition().localLogOrException().parentDir();
+        try (WatchedDisk disk = disk()) {
+            disk.setFree(RESERVE - 1);
+            for (int id = 1; id <= 3; id++) {
+                assertNotEquals(full, broker.addPartition(id, List.of(1)).localLogOrException().parentDir());
+            }
+        }
     }
 
     @Test

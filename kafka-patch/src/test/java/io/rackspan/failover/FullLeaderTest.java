@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -47,7 +48,6 @@ final class FullLeaderTest {
             assertEquals(List.of(), elected(cluster, low(1, true), low(2, true), low(3, true)));
             cluster.takeOver(FailoverSettings.DEFAULT);
             assertEquals(List.of(), elected(cluster, low(1, true), low(2, true), low(3, true)));
-            assertEquals(List.of(), elected(cluster, low(1, true), low(2, true)), "one rack is not enough");
         }
     }
 
@@ -62,10 +62,14 @@ final class FullLeaderTest {
     }
 
     @Test
-    void nothingMovesDuringAnotherOutage() {
+    void formerLeaderStaysInSyncSoThatWritesContinueDuringAnotherOutage() {
         try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
             cluster.alterIsr(0, List.of(1, 2), Electable.NONE);
-            assertEquals(List.of(), elected(cluster, low(1, true)));
+            assertEquals(List.of(), elected(cluster, low(1, true), low(2, false)), "broker 3 is out of sync");
+            cluster.lowSpace = List.of(low(1, true));
+            cluster.run(2000);
+            assertEquals(List.of(2), elected(cluster, low(1, true)));
+            assertEquals(Set.of(1, 2), cluster.isr(0));
         }
     }
 

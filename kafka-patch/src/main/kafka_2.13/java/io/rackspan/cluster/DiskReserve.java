@@ -29,15 +29,27 @@ public final class DiskReserve {
 
     public static boolean admitsWrite(UnifiedLog log, int bytes, AppendOrigin origin) {
         DirectorySpace space = DirectorySpace.of(log.parentDir());
-        return space == null
-            || space.admits(InternalWrites.contains(log.topicPartition().topic(), origin) ? Use.INTERNAL : Use.CLIENT,
-                bytes);
+        if (space == null) {
+            return true;
+        }
+        // With a codec of the topic's own, a batch can grow to max.message.bytes. More than a step would gain nothing.
+        int expected = log.config().compression.isEmpty() ? bytes
+            : (int) Math.max(bytes, Math.min(log.config().maxMessageSize(), space.state().step() + 1));
+        boolean isInternal = InternalWrites.contains(log.topicPartition().topic(), origin);
+        return space.admits(isInternal ? Use.INTERNAL : Use.CLIENT, expected);
     }
 
-    /** @throws DiskFull if a follower, or a move between directories, has to fetch these bytes again later */
+    /**
+     * A move between directories can wait without harm, so it stops before any client is rejected.
+     *
+     * @throws DiskFull if a follower or a move has to fetch these bytes again later
+     */
     public static void checkCopy(UnifiedLog log, int bytes) {
         DirectorySpace space = DirectorySpace.of(log.parentDir());
-        if (space != null && !space.admits(copyOf(log), bytes)) {
+        if (space == null || bytes == 0) {
+            return;
+        }
+        if (!space.admits(copyOf(log), bytes) || log.isFuture() && !space.state().leavesRoomFor(Use.CLIENT, bytes)) {
             throw new DiskFull();
         }
     }

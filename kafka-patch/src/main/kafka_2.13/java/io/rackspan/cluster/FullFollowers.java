@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The followers of one partition that have no room for records, and say so by fetching 0 bytes. Such a follower gets no
- * records, leaves the ISR as soon as it lacks one, and does not rejoin. Otherwise writes would wait for it until
+ * records, and is outside the ISR while it lacks one. Otherwise writes would wait for it until
  * replica.lag.time.max.ms, which is longer than Kafka takes to fence a broker that has run out of space. Thread-safe.
  */
 public final class FullFollowers {

@@ -14,6 +14,8 @@ import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 import org.apache.kafka.storage.internals.log.DirectorySpace;
 import org.apache.kafka.storage.internals.log.DirectorySpace.State;
 import org.apache.kafka.storage.internals.log.DirectorySpace.Use;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
+import org.apache.kafka.storage.internals.log.XfsPreallocation;
 
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.common.ReserveConfigs;
@@ -52,22 +54,29 @@ public final class SpaceWatch implements MetadataPublisher {
     private final AbstractConfig config;
     private final Supplier<RackRules> rules;
     private final Function<String, Uuid> directoryId;
+    private final Iterable<UnifiedLog> logs;
     private final Map<String, DirectorySpace> spaces = new TreeMap<>();
+    private final Map<String, XfsPreallocation> preallocations = new HashMap<>();
     private final Map<String, Set<Use>> logged = new HashMap<>();
     private final KafkaMetricsGroup metrics = new KafkaMetricsGroup("kafka.log", "LogManager");
     private final ScheduledExecutorService timer =
         Executors.newSingleThreadScheduledExecutor(ThreadUtils.createThreadFactory("space-watch", true));
     private boolean isStarted;
 
-    /** @param directoryId returns the id of a directory by its absolute path */
+    /**
+     * @param directoryId returns the id of a directory by its absolute path
+     * @param logs        iterates over the broker's current logs
+     */
     public SpaceWatch(int brokerId, List<String> logDirs, AbstractConfig config, Supplier<RackRules> rules,
-                      Function<String, Uuid> directoryId) {
+                      Function<String, Uuid> directoryId, Iterable<UnifiedLog> logs) {
+        this.logs = logs;
         this.brokerId = brokerId;
         this.config = config;
         this.rules = rules;
         this.directoryId = directoryId;
         logDirs.stream().map(File::new).forEach(directory ->
             spaces.put(directory.getAbsolutePath(), DirectorySpace.watch(directory, this::settings)));
+        spaces.forEach((path, space) -> preallocations.put(path, new XfsPreallocation(new File(path), space)));
     }
 
     private DirectorySpace.Settings settings() {
@@ -83,7 +92,9 @@ public final class SpaceWatch implements MetadataPublisher {
 
     private void check() {
         spaces.forEach((path, space) -> {
-            State now = space.measure();
+            space.measure();
+            preallocations.get(path).releaseIfShort(logs);
+            State now = space.state();
             if (!now.stopped().equals(logged.getOrDefault(path, Set.of()))) {
                 logged.put(path, now.stopped());
                 log(path, now);
@@ -113,7 +124,7 @@ public final class SpaceWatch implements MetadataPublisher {
 
     private List<LowSpace> ifLow(String path) {
         State now = spaces.get(path).state();
-        return now.freeBytes() >= 2 * now.reserveBytes() ? List.of() : List.of(new LowSpace(brokerId, path,
+        return !now.isLow() ? List.of() : List.of(new LowSpace(brokerId, path,
             directoryId.apply(path), now.freeBytes(), now.reserveBytes(), now.stopped().contains(Use.CLIENT)));
     }
 

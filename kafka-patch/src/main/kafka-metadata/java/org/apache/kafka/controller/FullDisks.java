@@ -3,7 +3,6 @@ package org.apache.kafka.controller;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.metadata.PartitionRegistration;
-import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
 
@@ -16,8 +15,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Moves leadership away from a full log directory if the in-sync replicas with room meet the minimums. In Kafka the
- * directory would fail, which moves its leaders too. Nothing moves when all disks fill up together.
+ * Moves leadership from a full log directory to an in-sync replica with room. In Kafka the directory would fail, which
+ * moves its leaders too. The former leader stays in sync while it copies. Nothing moves when all disks fill up
+ * together.
  */
 final class FullDisks {
 
@@ -63,9 +63,6 @@ final class FullDisks {
         if (!full.contains(partition.directory(partition.leader))) {
             return Optional.empty();
         }
-        List<Integer> withRoom = Replicas.toList(partition.isr).stream()
-            .filter(replica -> reports.hasRoom(replica, partition.directory(replica))).toList();
-        return moves.minimums(partitions.getTopic(id.topicId()).name(), partition).test(withRoom)
-            ? moves.move(id, List.of(partition.leader), withRoom::contains) : Optional.empty();
+        return moves.move(id, List.of(), replica -> reports.hasRoom(replica, partition.directory(replica)));
     }
 }

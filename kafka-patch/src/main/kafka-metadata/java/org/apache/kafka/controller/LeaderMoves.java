@@ -35,7 +35,7 @@ final class LeaderMoves {
     /**
      * The change that elects a candidate, or nothing if no candidate is known to have every acknowledged record.
      *
-     * @param leaving the replicas that leave the ISR as if they were fenced; the leader must be one of them
+     * @param leaving the replicas that leave the ISR as if they were fenced. A leader that stays is no candidate.
      */
     Optional<ApiMessageAndVersion> move(TopicIdPartition id, Collection<Integer> leaving, IntPredicate isCandidate) {
         PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package org.apache.kafka.storage.internals.log;
 
+import org.apache.kafka.common.utils.MockTime;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.storage.internals.log.DirectorySpace.Use;
 
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -95,16 +97,35 @@ final class DirectorySpaceTest {
         assertTrue(disk.space.admits(Use.CLIENT, MB));
     }
 
-    @Test
-    void compactionStopsNoOtherWriteButRunsOnAFullDisk() throws IOException {
+    private LogSegment copy() throws IOException {
         Path partition = Files.createDirectory(directory.resolve("t-0"));
-        try (LogSegment copy = LogSegment.open(partition.toFile(), 0, new LogConfig(Map.of()), Time.SYSTEM, 0, false)) {
-            disk.setFree(RESERVE + MB);
-            CompactionSpace.require(copy, MB, 0);
-            assertThrows(LogCleaningAbortedException.class, () -> CompactionSpace.require(copy, 2 * MB, 0));
+        return LogSegment.open(partition.toFile(), 0, new LogConfig(Map.of()), Time.SYSTEM, 0, false);
+    }
+
+    private static void compact(LogSegment copy, int bytes, Runnable whileWaiting) {
+        CompactionSpace.require(copy, bytes, new MockTime(), whileWaiting);
+    }
+
+    @Test
+    void compactionLeavesRoomForOtherWritesButRunsOnAFullDisk() throws IOException {
+        try (LogSegment copy = copy()) {
+            disk.setFree(RESERVE + 6 * MB);
+            compact(copy, MB, Assertions::fail);
+            assertThrows(LogCleaningAbortedException.class, () -> compact(copy, 2 * MB, Assertions::fail));
             disk.setFree(RESERVE - 1);
-            CompactionSpace.require(copy, 9 * MB, 0);
-            assertThrows(LogCleaningAbortedException.class, () -> CompactionSpace.require(copy, 11 * MB, 0));
+            compact(copy, 7 * MB, Assertions::fail);
+            assertThrows(LogCleaningAbortedException.class, () -> compact(copy, 8 * MB, Assertions::fail));
+        }
+    }
+
+    @Test
+    void compactionWaitsForTheSegmentsThatItHasReplaced() throws IOException {
+        try (LogSegment copy = copy()) {
+            Files.createFile(directory.resolve("t-0/00000000000000000007.log.deleted"));
+            disk.setFree(RESERVE + MB);
+            assertThrows(LogCleaningAbortedException.class, () -> compact(copy, MB, () -> { }));
+            compact(copy, MB, () -> disk.freeBytes += MB);
+            assertEquals(RESERVE + 6 * MB, disk.freeBytes);
         }
     }
 }

@@ -35,6 +35,11 @@ public final class WatchedDisk implements AutoCloseable {
         space.measure();
     }
 
+    /** Uses space before the timer's next measurement. */
+    public void use(long bytes) {
+        freeBytes -= bytes;
+    }
+
     @Override
     public void close() {
         space.close();

@@ -40,6 +40,16 @@ public final class DirectorySpace implements AutoCloseable {
             return reserveBytes / use.divisor;
         }
 
+        /** True if less than twice the reserve is free. */
+        public boolean isLow() {
+            return freeBytes < 2 * reserveBytes;
+        }
+
+        /** True if work in the background may write the bytes, and still leaves a margin above that limit. */
+        public boolean leavesRoomFor(Use use, int bytes) {
+            return !isEnforced || freeBytes - bytes >= limit(use) * 5 / 4;
+        }
+
         /** The bytes that may be written between two measurements, and that must be free above a limit to resume. */
         public long step() {
             return reserveBytes / 32;
@@ -71,6 +81,12 @@ public final class DirectorySpace implements AutoCloseable {
     /** Null if no directory with this absolute path is watched. */
     public static DirectorySpace of(String directory) {
         return directory == null ? null : WATCHED.get(directory);
+    }
+
+    /** True if the directory with this absolute path accepts no writes from clients. */
+    public static boolean isFull(String directory) {
+        DirectorySpace space = of(directory);
+        return space != null && space.state.stopped.contains(Use.CLIENT);
     }
 
     public State state() {
