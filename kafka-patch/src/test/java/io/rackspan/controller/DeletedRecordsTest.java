@@ -15,6 +15,7 @@ import io.rackspan.metadata.RecoveryState;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.Arrays;
 import java.util.List;
@@ -87,6 +88,32 @@ final class DeletedRecordsTest extends RecoveringTopic {
         report(4 - deleter, 70);
         assertEquals(2, controller.leader(), "the longest log has missed the deletion");
         assertEquals(expected, recorded().offset());
+    }
+
+    @Test
+    void aLaterLeaderRecordsTheSameOffsetForItsOwnEpoch() throws Exception {
+        loseThirdReplica();
+        deleteAsLeader(60);
+        controller.fence(1);
+        assertEquals(deleteAsLeader(60), recorded());
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 5})
+    void aSuspectsDeletionFromBeforeAnUncleanElectionIsIgnored(long deletedSince) throws Exception {
+        loseThirdReplica();
+        controller.fence(2, 1);
+        returnAfterPowerCut(3);
+        report(3, 10);
+        controller.elect(ElectionType.UNCLEAN);
+        if (deletedSince > 0) {
+            deleteAsLeader(deletedSince);
+        }
+        controller.fence(3);
+        returnAfterPowerCut(3);
+        send(heartbeatWith(controller, log(3, 80, new Epoch(0, 60)), controller.partition().leaderEpoch),
+            new Deletion(60, 0));
+        assertEquals(deletedSince, recorded().offset());
     }
 
     @Test

@@ -93,6 +93,17 @@ final class DeletionReporterTest extends LogOnDisk {
     }
 
     @Test
+    void aLogStartThatWasCopiedFromAFormerLeaderIsNotReported() throws IOException {
+        delete(LogStartOffsetIncrementReason.SegmentDeletion, 1, 2);
+        doReturn(Option.empty()).when(partition).leaderLogIfLocal();
+        assertEquals(List.of(), heartbeat());
+        log.maybeIncrementLogStartOffset(6, LogStartOffsetIncrementReason.LeaderOffsetIncremented);
+        doReturn(Option.apply(log)).when(partition).leaderLogIfLocal();
+        assertTrue(respond().isDone());
+        assertEquals(List.of(), heartbeat());
+    }
+
+    @Test
     void anUnprotectedPartitionStaysAsInStockKafka() throws IOException {
         racks = 1;
         delete(LogStartOffsetIncrementReason.ClientRecordDeletion, 1, 2);

@@ -34,6 +34,10 @@ final class LogStartTest extends LogOnDisk {
         return log.logStartOffset();
     }
 
+    private long reported() {
+        return log.observer().start().map(start -> start.deletion().offset()).orElse(0L);
+    }
+
     private Path stored() {
         return directory.resolve(name).resolve(LogStart.FILE_NAME);
     }
@@ -48,7 +52,7 @@ final class LogStartTest extends LogOnDisk {
         delete(offset, reason);
         assertEquals(expected, startAfterCrash());
         assertEquals(expected, startAfterCrash());
-        assertEquals(expected, log.observer().start().map(start -> start.deletion().offset()).orElse(0L));
+        assertEquals(reason == ClientRecordDeletion ? expected : 0, reported(), "a leader may have lost segments");
         assertEquals(9, log.logEndOffset());
     }
 
@@ -71,16 +75,45 @@ final class LogStartTest extends LogOnDisk {
         assertEquals(0, startAfterCrash());
     }
 
-    @Test
-    void recordsThatReuseDeletedOffsetsAreKept() throws IOException {
-        writeThreeSegments();
+    @ParameterizedTest
+    @CsvSource({"0, false", "0, true", "5, false"})
+    void aRunOfAnotherBuildEndsTheDeletion(int otherEpoch, boolean endsCleanly) throws IOException {
+        start();
+        append(4, 0, 9);
         delete(7, ClientRecordDeletion);
         crash();
         // A build that does not maintain the file follows an unclean leader.
         log = load(false);
-        log.truncateTo(2);
+        log.truncateTo(0);
+        append(otherEpoch, 0, 9);
+        if (endsCleanly) {
+            log.close();
+        }
+        crash();
+        start(endsCleanly);
+        assertEquals(0, log.logStartOffset());
+        assertEquals(0, reported());
+    }
+
+    @Test
+    void aStoredDeletionEndsWhereAPowerCutHasEndedTheLog() throws IOException {
+        writeThreeSegments();
+        delete(9, ClientRecordDeletion);
+        crash();
+        keepBatches(6, 1);
+        start();
+        assertEquals(7, reported());
+        append(0, 7, 12);
+        assertEquals(7, startAfterCrash());
+    }
+
+    @Test
+    void recordsThatReuseDeletedOffsetsAreKept() throws IOException {
+        start();
+        append(0, 0, 2);
         append(1, 2, 9);
-        assertEquals(2, startAfterCrash());
+        LogStart.apply(log, new Deletion(7, 0));
+        assertEquals(2, log.logStartOffset());
     }
 
     @Test
@@ -93,7 +126,7 @@ final class LogStartTest extends LogOnDisk {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 7, 16})
+    @ValueSource(ints = {0, 7, 17})
     void aDamagedFileIsIgnored(int bytes) throws IOException {
         writeThreeSegments();
         delete(4, ClientRecordDeletion);

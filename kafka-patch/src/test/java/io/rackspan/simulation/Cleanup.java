@@ -37,7 +37,7 @@ final class Cleanup {
             replica.set.promises.deleted(entry);
             replica.set.guarantee.deletions.request(replica, entry);
         }
-        replica.partition().memory().startAt(start);
+        replica.partition().memory().deleteBelow(start);
         return replica.id + " deletes its records below " + start;
     }
 

@@ -158,8 +158,7 @@ final class MemoryLog extends UnifiedLog {
     void startAt(long offset) {
         if (offset <= disk.start)
             return;
-        if (offset <= end.messageOffset)
-            disk.deletion = new Deletion(offset, latestEpoch().orElse(-1));
+        disk.deletion = Deletion.NONE;
         if (offset > end.messageOffset)
             epochs.clearAndFlush();
         else
@@ -168,6 +167,12 @@ final class MemoryLog extends UnifiedLog {
         disk.start = (int) offset;
         moveEnd();
         updateHighWatermark(mark);
+    }
+
+    /** Moves the log start by an order that this replica may pass on. */
+    void deleteBelow(long offset) {
+        startAt(offset);
+        disk.deletion = new Deletion(offset, latestEpoch().orElse(-1));
     }
 
     @Override

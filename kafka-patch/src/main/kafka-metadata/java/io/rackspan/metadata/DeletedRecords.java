@@ -21,8 +21,13 @@ public record DeletedRecords(Deletion deletion, int historyEpoch) {
 
     /** True if the current leader need not report this deletion. An earlier epoch's offsets may have been reused. */
     public boolean includes(Deletion ofLeader) {
-        return deletion.offset() == ofLeader.offset()
-            || deletion.offset() > ofLeader.offset() && deletion.leaderEpoch() >= ofLeader.leaderEpoch();
+        return deletion.offset() >= ofLeader.offset() && deletion.leaderEpoch() >= ofLeader.leaderEpoch();
+    }
+
+    /** True if a suspect's deletion goes further, and is neither older than this one nor of an earlier history. */
+    boolean isExtendedBy(Deletion ofSuspect) {
+        return ofSuspect.offset() > deletion.offset()
+            && ofSuspect.leaderEpoch() >= Math.max(deletion.leaderEpoch(), historyEpoch);
     }
 
     DeletedRecords with(Deletion later) {

@@ -71,13 +71,13 @@ public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog) {
     /**
      * Adds a replica's report to a change, which elects a leader if that was the last report needed.
      *
-     * @param deletion the replica's latest one. Only that of a suspect counts, because another replica may have missed
-     *                 an unclean election.
+     * @param deletion the latest one that a client ordered on the replica. Only that of a suspect counts, because
+     *                 another replica may have missed an unclean election.
      */
     public void addReport(PartitionRegistration partition, PartitionChangeRecord change, LogReport report,
                           Deletion deletion, boolean unclean) {
         DeletedRecords deleted = partition.recovery.deleted();
-        if (deletion.offset() > deleted.deletion().offset() && rules.comparison(partition).isSuspect(report)) {
+        if (deleted.isExtendedBy(deletion) && rules.comparison(partition).isSuspect(report)) {
             deleted = deleted.with(deletion);
         }
         partition.recovery.withReport(partition.leaderEpoch, report).withDeleted(deleted).intoChange(change);

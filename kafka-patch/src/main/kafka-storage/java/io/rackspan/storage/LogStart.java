@@ -5,6 +5,7 @@ import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.utils.Crc32C;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.storage.internals.log.EpochEntry;
+import org.apache.kafka.storage.internals.log.LogFileUtils;
 import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
@@ -13,30 +14,44 @@ import io.rackspan.common.Deletion;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 
 /**
  * The latest deletion that a client or a leader has ordered for one log. Kafka stores log start offsets once a minute,
  * so a crash would bring the records back. This class stores it at once, in a file that exists until the log is closed.
  *
  * <p>A log start alone does not prove a deletion: it also moves when segments are lost, or expire on one replica only.
+ * Followers copy it from their leader in these cases too, so only a client's order may be passed on to other replicas.
  */
 public final class LogStart {
 
-    public static final String FILE_NAME = "rackspan-log-start";
+    /**
+     * Every build of Kafka removes files with this suffix when it loads a log. The file therefore cannot outlive the
+     * start of a build that might put other records at the deleted offsets without maintaining it.
+     */
+    public static final String FILE_NAME = "rackspan-log-start" + LogFileUtils.DELETED_FILE_SUFFIX;
 
     private static final Logger LOG = LoggerFactory.getLogger(LogStart.class);
 
-    /** The file has the offset and the leader epoch, and then their checksum. */
-    private static final int CHECKED_BYTES = Long.BYTES + Integer.BYTES;
+    /** The file has the offset, the leader epoch and 1 for a client's order, and then their checksum. */
+    private static final int CHECKED_BYTES = Long.BYTES + Integer.BYTES + Byte.BYTES;
     private static final int FILE_BYTES = CHECKED_BYTES + Integer.BYTES;
 
+    /** The content of the file. */
+    public record Stored(Deletion deletion, boolean byClient) {
+        public static final Stored NONE = new Stored(Deletion.NONE, false);
+    }
+
     private final UnifiedLog log;
-    private volatile Deletion deletion = Deletion.NONE;
+    private volatile Stored stored = Stored.NONE;
     private volatile Deletion flushed = Deletion.NONE;
 
     public LogStart(UnifiedLog log) {
@@ -65,26 +80,51 @@ public final class LogStart {
         log.maybeIncrementLogStartOffset(end, LogStartOffsetIncrementReason.LeaderOffsetIncremented);
     }
 
-    public Deletion deletion() {
-        return deletion;
+    /** The deletions that the previous process stored, by the folders of their logs. Call it before they are loaded. */
+    public static Map<File, Stored> readAll(File logDirectory) {
+        Map<File, Stored> all = new HashMap<>();
+        for (File folder : Objects.requireNonNullElse(logDirectory.listFiles(), new File[0])) {
+            File file = new File(folder, FILE_NAME);
+            try {
+                if (file.length() == FILE_BYTES) {
+                    all.put(folder, parse(ByteBuffer.wrap(Files.readAllBytes(file.toPath()))));
+                }
+            } catch (IOException e) {
+                LOG.warn("Cannot read {}: {}. Deleted records may become readable again.", file, e.toString());
+            }
+        }
+        return all;
     }
 
-    /** Repeats the deletion that the previous process stored. Call it when the log has just been loaded. */
-    public void restore() throws IOException {
-        if (file().toFile().length() != FILE_BYTES) {
-            return;
-        }
-        ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file()));
-        if (bytes.getInt(CHECKED_BYTES) == checksum(bytes)) {
-            deletion = new Deletion(bytes.getLong(), bytes.getInt());
-            apply(log, deletion);
+    private static Stored parse(ByteBuffer bytes) {
+        return bytes.getInt(CHECKED_BYTES) != checksum(bytes) ? Stored.NONE
+            : new Stored(new Deletion(bytes.getLong(), bytes.getInt()), bytes.get() == 1);
+    }
+
+    /** The latest deletion if a client has ordered it on this replica, or else {@link Deletion#NONE}. */
+    public Deletion deletion() {
+        Stored current = stored;
+        return current.byClient() ? current.deletion() : Deletion.NONE;
+    }
+
+    /** Stores a deletion of the previous process again, as far as it has taken effect. Later offsets may be reused. */
+    public void keep(Stored former) {
+        long offset = Math.min(former.deletion().offset(), log.logStartOffset());
+        if (offset > 0) {
+            write(new Stored(new Deletion(offset, former.deletion().leaderEpoch()), former.byClient()));
+            flush();
         }
     }
 
     /** Call it under the log's lock. A failure is not fatal, because deletions have to work on a full disk. */
-    public void store() {
-        deletion = new Deletion(log.logStartOffset(), log.latestEpoch().orElse(-1));
-        ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES).putLong(deletion.offset()).putInt(deletion.leaderEpoch());
+    public void store(boolean byClient) {
+        write(new Stored(new Deletion(log.logStartOffset(), log.latestEpoch().orElse(-1)), byClient));
+    }
+
+    private void write(Stored next) {
+        stored = next;
+        ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES).putLong(next.deletion().offset())
+            .putInt(next.deletion().leaderEpoch()).put((byte) (next.byClient() ? 1 : 0));
         try {
             // Overwriting in place never leaves an empty file.
             Files.write(file(), bytes.putInt(checksum(bytes)).array(), StandardOpenOption.CREATE,
@@ -96,7 +136,7 @@ public final class LogStart {
 
     /** Makes the stored deletion survive a power cut. Call it without the log's lock. */
     public void flush() {
-        Deletion current = deletion;
+        Deletion current = stored.deletion();
         try {
             if (!current.equals(flushed)) {
                 Utils.flushFileIfExists(file());
@@ -112,15 +152,15 @@ public final class LogStart {
 
     /** Forgets a deletion whose offsets will be reused. Call it under the log's lock. */
     public void afterTruncation() throws IOException {
-        if (log.logEndOffset() < deletion.offset()) {
+        if (log.logEndOffset() < stored.deletion().offset()) {
             remove();
             Utils.flushDirIfExists(log.dir().toPath());
         }
     }
 
-    /** Kafka stores the log start at a shutdown, and the build that starts next might not maintain the file. */
+    /** Kafka stores the log start at a shutdown, so a closed log needs no file. */
     public void remove() throws IOException {
-        deletion = Deletion.NONE;
+        stored = Stored.NONE;
         flushed = Deletion.NONE;
         Files.deleteIfExists(file());
     }

@@ -96,7 +96,8 @@ public final class DeletionReporter implements MetadataPublisher {
      */
     public boolean deleted(UnifiedLog log) {
         boolean isProtected = protectedPartition(log, metadata.get()) != null;
-        if (isProtected) {
+        // A follower also copies the start of a leader that has lost segments.
+        if (isProtected && leaderLog(partitions.apply(log.topicPartition())) != null) {
             pending.put(log.topicPartition(), log.logStartOffset());
         }
         return isProtected;
@@ -113,7 +114,7 @@ public final class DeletionReporter implements MetadataPublisher {
         Map<TopicPartition, Long> offsets = new HashMap<>();
         logs.forEach(log -> log.observer().start()
             .ifPresent(start -> offsets.put(log.topicPartition(), start.deletion().offset())));
-        // After a retry at a new leader, the log start has not moved again.
+        // After a retry in a later leader epoch, the log start has not moved again.
         offsets.forEach(pending::putIfAbsent);
         CompletableFuture<Void> recorded = new CompletableFuture<>();
         CompletableFuture<Void> flushed = new CompletableFuture<>();

@@ -47,6 +47,7 @@ public final class LocalLogs {
     private final BiConsumer<File, TopicPartition> resetCleaner;
     private final LogDirFailureChannel failures;
     private final Map<String, FlushedOffsets> flushed = new HashMap<>();
+    private final Map<File, LogStart.Stored> deletions = new HashMap<>();
     private final Map<String, LogEnds> ends = new ConcurrentHashMap<>();
     private final Set<UnifiedLog> withSegmentsAside = ConcurrentHashMap.newKeySet();
 
@@ -71,6 +72,7 @@ public final class LocalLogs {
         this.resetCleaner = resetCleaner;
         this.failures = failures;
         directories.forEach(directory -> flushed.put(directory, new FlushedOffsets(directory, cleanStart)));
+        directories.forEach(directory -> deletions.putAll(LogStart.readAll(new File(directory))));
     }
 
     /** Sets what is told of each deletion, and decides whether it is stored. Call it before {@link #recover}. */
@@ -114,12 +116,14 @@ public final class LocalLogs {
             missing.add(current.addMissing());
         }
         for (UnifiedLog log : logs) {
-            LogStart start = new LogStart(log);
-            start.restore();
+            LogStart.Stored stored = deletions.getOrDefault(log.dir(), LogStart.Stored.NONE);
+            LogStart.apply(log, stored.deletion());
             ValidGaps gaps = new ValidGaps(log);
             if (!cleanStart) {
                 repair(log, gaps, offsets, image);
             }
+            LogStart start = new LogStart(log);
+            start.keep(stored);
             log.setObserver(new TrackedLog(log, start, current.add(log), gaps, deleted));
             if (new File(log.dir(), Holes.SET_ASIDE).exists()) {
                 withSegmentsAside.add(log);

@@ -31,7 +31,7 @@ record TrackedLog(UnifiedLog log, LogStart logStart, LogEnds.Entry end, ValidGap
     @Override
     public void afterDeletion(LogStartOffsetIncrementReason reason) {
         if (deleted.test(log) && reason != LogStartOffsetIncrementReason.SegmentDeletion) {
-            logStart.store();
+            logStart.store(reason == LogStartOffsetIncrementReason.ClientRecordDeletion);
         }
     }
 
