@@ -26,6 +26,7 @@ final class CompactionSpace {
     static final long MAX_WAIT_MS = 120_000;
 
     private static final long POLL_MS = 250;
+    private static final String DELETED_SEGMENT = LogFileUtils.LOG_FILE_SUFFIX + LogFileUtils.DELETED_FILE_SUFFIX;
     private static final Logger LOG = LoggerFactory.getLogger(CompactionSpace.class);
 
     /** The time of the next attempt, by the directory of the partition. */
@@ -72,7 +73,7 @@ final class CompactionSpace {
     }
 
     private static boolean awaitsDeletion(File partition) {
-        String[] files = partition.list((folder, name) -> name.endsWith(LogFileUtils.DELETED_FILE_SUFFIX));
+        String[] files = partition.list((folder, name) -> name.endsWith(DELETED_SEGMENT));
         return files != null && files.length > 0;
     }
 }
