@@ -17,7 +17,6 @@ from harness.recording.metrics import scrape
 from system_tests.lib.kafka_racks import ask
 from system_tests.lib.networks import Test
 from system_tests.lib.outages import SECONDS
-from system_tests.recovery.log_directories_test import set_log_dirs
 
 
 def needs_disks(file_system: FileSystem) -> Callable[[Test], Test]:
@@ -65,3 +64,9 @@ def wait_warning(kafka: KafkaRacks, kind: str, *directories: str | Path) -> tupl
         return (code, "\n".join(texts)) if complete else Pending(str(status["warnings"]))
 
     return wait_for(f"status to report {len(directories)} x {kind}", named, SECONDS)
+
+
+def set_log_dirs(node: KafkaNode, *paths: str) -> None:
+    """Changes log.dirs for the next start of a broker."""
+    lines = [line for line in node.host.read(node.properties_file).splitlines() if not line.startswith("log.dirs=")]
+    node.host.write(node.properties_file, "\n".join([*lines, f"log.dirs={','.join(paths)}", ""]))

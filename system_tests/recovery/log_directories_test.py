@@ -10,6 +10,7 @@ from harness.cluster.storage import meta_properties, random_id
 from harness.recording.log_errors import Allowed
 from system_tests.lib import acks, outages
 from system_tests.lib.base import RackTest
+from system_tests.lib.mounted_disks import set_log_dirs
 from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS, TWO_SITES
 from system_tests.lib.writers import Writers
 
@@ -119,9 +120,3 @@ def format_directory(node: KafkaNode, path: str) -> None:
     assert found is not None
     node.host.run(["rm", "-rf", path])
     node.host.write(f"{path}/meta.properties", meta_properties(found[1], node.node.id, random_id()))
-
-
-def set_log_dirs(node: KafkaNode, *paths: str) -> None:
-    """Changes log.dirs for the next start of a broker."""
-    lines = [line for line in node.host.read(node.properties_file).splitlines() if not line.startswith("log.dirs=")]
-    node.host.write(node.properties_file, "\n".join([*lines, f"log.dirs={','.join(paths)}", ""]))
