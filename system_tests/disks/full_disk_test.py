@@ -172,8 +172,8 @@ def _read_as_group(kafka: KafkaRacks, topic: str) -> list[int]:
         while position < end:
             record = consumer.poll(SECONDS)
             assert record and not record.error(), f"{topic}: no record at {position} of {end}"
-            keys.append(int(record.key()))
-            position = record.offset() + 1
+            keys.append(int(record.key() or b""))
+            position = (record.offset() or 0) + 1
         if kafka.running()[1:]:  # One broker cannot host the offsets topic.
             wait_for("a commit", lambda: consumer.commit(asynchronous=False), SECONDS)
     return keys
