@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from uuid import UUID
 
-from confluent_kafka import TopicCollection, TopicPartition
+from confluent_kafka import KafkaException, TopicCollection, TopicPartition
 from confluent_kafka.admin import (  # type: ignore[attr-defined]  # it exports them without saying so
     AdminClient,
     AlterConfigOpType,
@@ -24,6 +24,8 @@ from harness.common.wait import wait_for
 from harness.run_folder.run_folder import RunFolder
 
 SECONDS = 60.0
+_ALTER_ATTEMPTS = 3
+_BROKER_REMOVED = -137  # _DESTROY_BROKER of librdkafka
 
 
 class Topics:
@@ -153,8 +155,16 @@ class Topics:
         """Sets, or with None takes away."""
         how = AlterConfigOpType.DELETE if value is None else AlterConfigOpType.SET
         resource.add_incremental_config(ConfigEntry(name, value or "", incremental_operation=how))
-        client = self._client()
-        client.incremental_alter_configs([resource], request_timeout=self._seconds)[resource].result(self._seconds)
+        for retries_left in reversed(range(_ALTER_ATTEMPTS)):
+            client = self._client()
+            response = client.incremental_alter_configs([resource], request_timeout=self._seconds)[resource]
+            try:
+                response.result(self._seconds)
+                return
+            except KafkaException as e:
+                # librdkafka gives up a request when its broker leaves the metadata. Repeating the change is harmless.
+                if e.args[0].code() != _BROKER_REMOVED or not retries_left:
+                    raise
 
 
 def _number(value: object) -> object:

@@ -42,6 +42,9 @@ def test_unknown_settings_are_refused_with_the_nearest_known_ones() -> None:
 def test_each_distribution_knows_its_own_settings() -> None:
     ours, stock = known_settings(find("rackspan")), known_settings(find("stock"))
     assert ours.keys() - stock.keys() == {
+        "log.dir.reserve.bytes",
+        "log.dir.reserve.enable",
+        "log.dir.reserve.percent",
         "min.insync.racks",
         "min.insync.racks.strict.placement",
         "min.insync.racks.shadow",
