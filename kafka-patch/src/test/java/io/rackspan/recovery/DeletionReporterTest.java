@@ -4,8 +4,9 @@ package io.rackspan.recovery;
 import kafka.cluster.Partition;
 
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.metadata.MetadataCache;
 import org.apache.kafka.server.replica.Replica;
-import org.apache.kafka.server.replica.ReplicaState;
+import org.apache.kafka.storage.internals.log.LogOffsetMetadata;
 import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
 
 import io.rackspan.common.Deletion;
@@ -51,10 +52,9 @@ final class DeletionReporterTest extends LogOnDisk {
     }
 
     private void fetch(int follower, long logStart) {
-        ReplicaState state = mock(ReplicaState.class);
-        Replica replica = mock(Replica.class);
-        doReturn(logStart).when(state).logStartOffset();
-        doReturn(state).when(replica).stateSnapshot();
+        // A mock would instrument Replica for all later tests, which count its allocations.
+        Replica replica = new Replica(follower, log.topicPartition(), mock(MetadataCache.class));
+        replica.updateFetchStateOrThrow(new LogOffsetMetadata(logStart), logStart, 0, logStart, -1);
         doReturn(Option.apply(replica)).when(partition).getReplica(follower);
     }
 
