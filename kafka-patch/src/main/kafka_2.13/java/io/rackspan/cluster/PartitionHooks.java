@@ -95,7 +95,10 @@ public final class PartitionHooks {
             quorum.startTerm();
             gaps.startTerm();
         }
-        LogStart.apply(partition.localLogOrException(), registration.recovery.deleted().deletion());
+        Option<UnifiedLog> log = partition.log();
+        if (log.isDefined()) { // Some of Kafka's tests lead without a log.
+            LogStart.apply(log.get(), registration.recovery.deleted().deletion());
+        }
         earlyRemoval.metadataChanged(partition.getLeaderEpoch());
         exemptions.update(registration);
         // From here on a change of min.insync.racks or of racks is compared with what holds now.
