@@ -29,7 +29,13 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
      * @param contacts the report in that heartbeat, by broker
      */
     public record Broker(long epoch, String rack, long silentMs, long steadyMs, long gapMs,
-                         Map<Integer, Contact> contacts) { }
+                         Map<Integer, Contact> contacts) {
+
+        /** A broker in whose heartbeats the controller has seen no gap. */
+        public Broker(long epoch, String rack, long silentMs, long steadyMs, Map<Integer, Contact> contacts) {
+            this(epoch, rack, silentMs, steadyMs, 0, contacts);
+        }
+    }
 
     public String rack(int broker) {
         return brokers.get(broker).rack;

@@ -34,7 +34,6 @@ import java.util.concurrent.ExecutionException;
 final class VerifyVerb implements Verb {
 
     private static final int DEFAULT_TIMEOUT_MS = 10_000;
-    private static final int DEFAULT_MAX_KEYS = 100_000;
     private static final int TOPICS_PER_REQUEST = 500;
 
     @Override
@@ -56,9 +55,9 @@ final class VerifyVerb implements Verb {
             .help("Read at most this many bytes per second from all brokers together (default: no limit).");
         parser.addArgument("--was-compacted").action(Arguments.storeTrue())
             .help("Allow for compaction in the topics given with --topic, whatever their cleanup.policy is now.");
-        parser.addArgument("--max-keys").metavar("N").type(Integer.class).setDefault(DEFAULT_MAX_KEYS)
+        parser.addArgument("--max-keys").metavar("N").type(Integer.class).setDefault(Verifier.DEFAULT_MAX_KEYS)
             .help("Track at most this many keys for each compacted partition, and compare a random share if its "
-                + "replicas differ in more (default: " + DEFAULT_MAX_KEYS + ").");
+                + "replicas differ in more (default: " + Verifier.DEFAULT_MAX_KEYS + ").");
     }
 
     @Override

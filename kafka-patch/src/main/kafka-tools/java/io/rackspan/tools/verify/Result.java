@@ -15,6 +15,11 @@ import java.util.SortedMap;
 public record Result(Target target, List<Finding> findings, Set<Integer> doubted, SortedMap<Integer, String> unchecked,
                      boolean isSampled) {
 
+    /** A result without doubted replicas, as in release 4.3.1-3. */
+    public Result(Target target, List<Finding> findings, SortedMap<Integer, String> unchecked, boolean isSampled) {
+        this(target, findings, Set.of(), unchecked, isSampled);
+    }
+
     public boolean isComplete() {
         return unchecked.isEmpty() && !isSampled;
     }

@@ -18,6 +18,11 @@ public record Target(TopicIdPartition id, int leader, List<Integer> replicas, Li
         private static final long CLOCK_SKEW_MS = TimeUnit.MINUTES.toMillis(5);
         private static final double SIZE_MARGIN = 0.9;
 
+        /** The form of release 4.3.1-3. No check uses {@code tombstoneMs} any more. */
+        public Cleanup(boolean isCompacted, long retentionMs, long retentionBytes, long tombstoneMs, boolean isTiered) {
+            this(isCompacted, retentionMs, retentionBytes, isTiered);
+        }
+
         public static Cleanup of(Config config, boolean wasCompacted) {
             String policy = config.get(TopicConfig.CLEANUP_POLICY_CONFIG).value();
             boolean deletes = policy.contains(TopicConfig.CLEANUP_POLICY_DELETE);

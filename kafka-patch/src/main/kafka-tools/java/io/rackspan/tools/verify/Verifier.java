@@ -32,6 +32,8 @@ import java.util.function.Supplier;
 /** Verifies partitions on a few threads, each with its own connections, under one rate limit. */
 public final class Verifier {
 
+    public static final int DEFAULT_MAX_KEYS = 100_000;
+
     private static final int THREADS = 4;
     private static final long PROGRESS_SECONDS = 5;
 
@@ -43,6 +45,11 @@ public final class Verifier {
     private final Supplier<ChannelBuilder> channels;
     private final PartitionCheck.Shared shared;
     private final Throttler throttler;
+
+    /** Compares up to {@link #DEFAULT_MAX_KEYS} keys. */
+    public Verifier(Map<Integer, Node> brokers, Supplier<ChannelBuilder> channels, int timeoutMs, long bytesPerSecond) {
+        this(brokers, channels, timeoutMs, bytesPerSecond, DEFAULT_MAX_KEYS);
+    }
 
     /**
      * @param timeoutMs the limit for a response, and for a follower to reach the high watermark
