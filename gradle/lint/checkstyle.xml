@@ -30,6 +30,10 @@
 
         <!-- Imports -->
         <module name="AvoidStarImport"/>
+        <module name="ImportControl">
+            <property name="file" value="${config_loc}/import-control.xml"/>
+            <property name="path" value="/src/main/kafka-tools/java/io/rackspan/tools/racks/"/>
+        </module>
         <module name="RedundantImport"/>
         <module name="UnusedImports"/>
 

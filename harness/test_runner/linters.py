@@ -46,8 +46,9 @@ def _checkstyle(progress: Progress) -> list[str]:
     if not _checkstyle_jars():
         gradle(["verifyArtifacts"], "download Checkstyle", progress)
     class_path = os.pathsep.join(map(str, _checkstyle_jars()))
-    java = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", class_path]
-    return [*java, "com.puppycrawl.tools.checkstyle.Main", "-c", str(project_root() / "gradle/lint/checkstyle.xml")]
+    rules = project_root() / "gradle/lint"
+    java = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", f"-Dconfig_loc={rules}", "-cp", class_path]
+    return [*java, "com.puppycrawl.tools.checkstyle.Main", "-c", str(rules / "checkstyle.xml")]
 
 
 LINTERS = {

@@ -110,7 +110,7 @@ def test_tagged_fields_match() -> None:
 
 
 def _tool_source() -> str:
-    return "\n".join(_java("tools/racks/*").values())
+    return "\n".join(_java("tools/racks/**/*").values())
 
 
 def test_every_verb_of_kafka_racks_has_a_section() -> None:

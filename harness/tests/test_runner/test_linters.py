@@ -10,6 +10,7 @@ import pytest
 
 from harness.cli.linters import main
 from harness.common.errors import Exit
+from harness.common.paths import project_root
 from harness.test_runner.linters import EXEMPT, LINTERS, files_to_check
 from harness.test_runner.stage_list import all_stages, select
 
@@ -60,6 +61,17 @@ def test_checkstyle_reports_each_defect(tmp_path: Path, capfd: pytest.CaptureFix
     assert main(["checkstyle", *files]) == Exit.FAILED
     reported = set(re.findall(r"/(\w+)/Example\.java:.*\[(\w+)\]$", capfd.readouterr().out, re.MULTILINE))
     assert {folder for folder, rule in reported if folder == rule} == set(JAVA_DEFECTS)
+
+
+def test_the_packages_of_kafka_racks_import_one_way(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
+    """Also covers the exempt files, which the checkstyle stage does not read."""
+    tool = "kafka-patch/src/main/kafka-tools/java/io/rackspan/tools/racks"
+    exempt = [str(project_root() / name) for name in (project_root() / EXEMPT).read_text().split() if tool in name]
+    upwards = GOOD_JAVA.replace("io.rackspan;", "io.rackspan.tools.racks.common;").replace(
+        "java.util.List", "io.rackspan.tools.racks.move.List"
+    )
+    main(["checkstyle", write(tmp_path / tool / "common" / "Example.java", upwards), *exempt])
+    assert re.findall(r"(\w+)\.java:.*\[ImportControl\]$", capfd.readouterr().out, re.MULTILINE) == ["Example"]
 
 
 @needs_shellcheck

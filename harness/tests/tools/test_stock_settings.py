@@ -12,6 +12,6 @@ def test_the_preflight_for_stock_knows_every_setting_of_the_patches() -> None:
     added = {
         n for p in patches for n in re.findall(r'^\+.* ([A-Z_]+_CONFIG) = "[a-z.]+";', p.read_text(), re.MULTILINE)
     }
-    tool = project_root() / "kafka-patch/src/main/kafka-tools/java/io/rackspan/tools/racks/StockSettings.java"
+    tool = project_root() / "kafka-patch/src/main/kafka-tools/java/io/rackspan/tools/racks/connect/StockSettings.java"
     listed = set(re.findall(r"TopicConfig\.([A-Z_]+_CONFIG)", tool.read_text()))
     assert added == listed and len(added) >= 3

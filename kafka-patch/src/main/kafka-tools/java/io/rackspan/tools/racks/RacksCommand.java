@@ -1,6 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks;
 
+import io.rackspan.tools.racks.autopilot.AutopilotVerb;
+import io.rackspan.tools.racks.common.Output;
+import io.rackspan.tools.racks.common.Shell;
+import io.rackspan.tools.racks.common.UsageException;
+import io.rackspan.tools.racks.connect.ClientSettings;
+import io.rackspan.tools.racks.connect.Connection;
+import io.rackspan.tools.racks.connect.Failures;
+import io.rackspan.tools.racks.connect.Invocation;
+import io.rackspan.tools.racks.connect.NoQuorumException;
+import io.rackspan.tools.racks.connect.Verb;
+import io.rackspan.tools.racks.degrade.DegradeVerb;
+import io.rackspan.tools.racks.degrade.RestoreVerb;
+import io.rackspan.tools.racks.drain.DrainVerb;
+import io.rackspan.tools.racks.inspect.AuditVerb;
+import io.rackspan.tools.racks.inspect.LedgerVerb;
+import io.rackspan.tools.racks.inspect.OkToStopVerb;
+import io.rackspan.tools.racks.inspect.StatusVerb;
+import io.rackspan.tools.racks.inspect.WhatIfVerb;
+import io.rackspan.tools.racks.move.ReplaceRackVerb;
+import io.rackspan.tools.racks.preflight.PreflightVerb;
+import io.rackspan.tools.racks.recover.RecoverVerb;
+import io.rackspan.tools.racks.verify.VerifyVerb;
+
 import org.apache.kafka.clients.NetworkClient;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.server.logger.LoggingController;
@@ -27,8 +50,7 @@ import java.util.concurrent.ExecutionException;
 /** The entry point of kafka-racks.sh: parses the shared options, runs a {@link Verb} and reports errors. */
 public final class RacksCommand {
 
-    static final String NAME = "kafka-racks.sh";
-
+    private static final String NAME = Shell.SCRIPT;
     private static final int USAGE = 2;
     private static final int UNKNOWN = 3;
 
@@ -59,7 +81,7 @@ public final class RacksCommand {
         System.exit(run(Shell.decoded(args)));
     }
 
-    static int run(String[] args) {
+    public static int run(String[] args) {
         ArgumentParser parser = parser();
         try {
             Namespace options = parser.parseArgs(Shell.arguments(args));
@@ -98,7 +120,7 @@ public final class RacksCommand {
         }
     }
 
-    static ArgumentParser parser() {
+    public static ArgumentParser parser() {
         ArgumentParser parser = ArgumentParsers.newArgumentParser(NAME).defaultHelp(false)
             .description("Inspects rack placement, predicts the effect of outages and helps to recover from them.")
             .epilog("Exit codes: 0 yes, or nothing is wrong; 1 no; 2 usage error; 3 the result is unknown.");

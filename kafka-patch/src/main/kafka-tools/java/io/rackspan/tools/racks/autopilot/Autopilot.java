@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.tools.racks.autopilot;
+
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.AuthorizationException;
+
+import io.rackspan.prediction.ClusterView;
+import io.rackspan.tools.racks.autopilot.DegradePlan.Action;
+import io.rackspan.tools.racks.autopilot.DegradePlan.Decision;
+import io.rackspan.tools.racks.autopilot.LeaderPlan.Goal;
+import io.rackspan.tools.racks.common.Outage;
+import io.rackspan.tools.racks.connect.ClusterReader;
+import io.rackspan.tools.racks.connect.Failures;
+import io.rackspan.tools.racks.degrade.DegradeVerb;
+import io.rackspan.tools.racks.drain.Drain;
+import io.rackspan.tools.racks.drain.DrainMarks;
+import io.rackspan.tools.racks.drain.DrainPlan;
+import io.rackspan.tools.racks.drain.DrainPlan.Step;
+
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Applies a {@link Policy} in passes. Each pass starts from a new reading and every change can be repeated, so several
+ * autopilots need no coordination.
+ */
+final class Autopilot {
+
+    /** Keeps a pass short, so that moving many leaders does not delay a degrade or a renewal. */
+    private static final int MOVES_PER_PASS = 1_000;
+
+    /** A failed election can take 5 s, so it is not repeated in every pass. */
+    private static final long RETRY_MS = 30_000;
+
+    interface Degrader {
+        /** Applies the decisions, and returns the reason for each topic that was not changed. */
+        Map<String, String> apply(List<Decision> decisions) throws ExecutionException, InterruptedException;
+    }
+
+    private final Policy policy;
+    private final Drain.Cluster cluster;
+    private final Degrader degrader;
+    private final DecisionLog log;
+    private final boolean dryRun;
+    private final DegradePlan degrades;
+    private final LeaderPlan leaders = new LeaderPlan();
+    private final Map<TopicPartition, Long> retryAtMs = new HashMap<>();
+    private boolean hasFailed;
+
+    Autopilot(Policy policy, Drain.Cluster cluster, Degrader degrader, DecisionLog log, boolean dryRun) {
+        this.policy = policy;
+        this.cluster = cluster;
+        this.degrader = degrader;
+        this.log = log;
+        this.dryRun = dryRun;
+        this.degrades = new DegradePlan(policy);
+    }
+
+    /** True if a change has ever failed. */
+    boolean hasFailed() {
+        return hasFailed;
+    }
+
+    /** See {@link DegradePlan#forget}. */
+    void forget() {
+        degrades.forget();
+    }
+
+    /** Returns true if work is left for a later pass. */
+    boolean pass(ClusterReader.Snapshot snapshot, long nowMs) throws ExecutionException, InterruptedException {
+        ClusterView view = snapshot.view();
+        policy.unused(view.topics().keySet())
+            .forEach(pattern -> log.add("skip", "", "no topic matches the pattern '" + pattern + "'"));
+        DegradePlan.Result plan = degrades.decide(view, snapshot.reach(), nowMs, snapshot.nowMs());
+        Map<Boolean, List<Step>> steps = steps(snapshot, plan, nowMs).stream()
+            .collect(Collectors.partitioningBy(step -> plan.sites().containsKey(step.id().topic())));
+        move(view, steps.get(true), "continues while the link is cut");
+        change(plan.decisions());
+        retryAtMs.values().removeIf(atMs -> atMs <= nowMs);
+        List<Step> due = steps.get(false).stream().filter(step -> !retryAtMs.containsKey(step.id())).toList();
+        List<Step> now = dryRun ? due : due.stream().limit(MOVES_PER_PASS).toList();
+        move(view, now, "is the policy's first rack with a replica in sync, and its brokers share the leaders")
+            .forEach(id -> retryAtMs.put(id, nowMs + RETRY_MS));
+        return now.size() < due.size() && now.stream().anyMatch(step -> !retryAtMs.containsKey(step.id()))
+            || plan.decisions().stream().anyMatch(decision -> decision.action() == Action.WAIT);
+    }
+
+    private List<Step> steps(ClusterReader.Snapshot snapshot, DegradePlan.Result plan, long nowMs) {
+        Map<String, String> sites = plan.sites();
+        SortedMap<String, Goal> goals = new TreeMap<>();
+        snapshot.view().topics().forEach((name, topic) -> {
+            Optional<Policy.LeaderRule> rule = policy.leadersOf(name);
+            long returnAfterMs = rule.map(Policy.LeaderRule::returnAfterMs).orElse(0L);
+            if (sites.containsKey(name)) {
+                goals.put(name, new Goal(List.of(sites.get(name)), returnAfterMs, true));
+            } else if (rule.isPresent()) {
+                // Until the restore, the link may fail again, and leaders must not be in the other site then.
+                Optional<String> site = policy.degradeOf(name).or(() -> policy.degrades().stream().findFirst())
+                    .filter(__ -> DegradePlan.isAutomatic(DegradeVerb.of(topic))).map(Policy.DegradeRule::site);
+                List<String> racks = Stream.concat(site.stream(), rule.get().racks().stream()).distinct().toList();
+                goals.put(name, new Goal(racks, returnAfterMs, false));
+            }
+        });
+        if (goals.isEmpty()) {
+            return List.of();
+        }
+        if (snapshot.view().level() == 1) {
+            log.add("skip", "", "leaders are not moved at rackspan.version 1");
+            return List.of();
+        }
+        Set<Integer> drained = DrainMarks.in(snapshot.clusterDefaults());
+        if (!drained.isEmpty()) {
+            log.add("skip", "", "an operator has drained " + Outage.nodes("broker", drained)
+                + ", so the leader rules leave those partitions alone");
+        }
+        snapshot.reassigning().stream().filter(id -> goals.containsKey(id.topic()))
+            .forEach(id -> log.add("skip", id.toString(), DrainPlan.Blocker.REASSIGNING.text));
+        plan.staying().forEach(id -> log.add("skip", id.toString(),
+            "the policy's site has too few running replicas to accept writes, so the leader stays"));
+        Set<TopicPartition> frozen = new HashSet<>(snapshot.reassigning());
+        frozen.addAll(plan.staying());
+        return leaders.steps(snapshot.view(), goals, frozen, drained, nowMs);
+    }
+
+    private void change(List<Decision> decisions) throws ExecutionException, InterruptedException {
+        for (Decision decision : decisions) {
+            log.add(decision.action().name().toLowerCase(Locale.ROOT), decision.topic().name(), decision.reason());
+        }
+        log.flush();
+        List<Decision> changes =
+            decisions.stream().filter(each -> each.action() != Action.WAIT && each.action() != Action.SKIP).toList();
+        if (!dryRun && !changes.isEmpty()) {
+            degrader.apply(changes).forEach(this::failed);
+        }
+    }
+
+    /** Returns the partitions that could not be moved. No failure ends the pass, because a degrade may follow. */
+    private Set<TopicPartition> move(ClusterView view, List<Step> steps, String why) throws InterruptedException {
+        steps.forEach(step -> log.add(step.elect() ? "move" : "reorder", step.id().toString(),
+            Outage.racks(List.of(view.rackOf(step.wanted().get(0)))) + " " + why));
+        log.flush();
+        if (dryRun || steps.isEmpty()) {
+            return Set.of();
+        }
+        Map<TopicPartition, String> failures = new HashMap<>();
+        try {
+            Drain.Reordering result = cluster.reorder(steps.stream().filter(Step::reorders).toList());
+            failures.putAll(result.rejected());
+            cluster.elect(result.electable(steps).stream().map(Step::id).collect(Collectors.toSet()))
+                .forEach(id -> failures.put(id, DrainPlan.Blocker.NOT_ELECTED.text));
+        } catch (ExecutionException e) {
+            String reason = e.getCause() instanceof AuthorizationException
+                ? "moving leaders needs ALTER on the cluster" : Failures.describe(e);
+            steps.forEach(step -> failures.put(step.id(), reason));
+        }
+        failures.forEach((id, reason) -> failed(id.toString(), reason));
+        return failures.keySet();
+    }
+
+    private void failed(String subject, String reason) {
+        hasFailed = true;
+        log.add("failed", subject, reason);
+    }
+}

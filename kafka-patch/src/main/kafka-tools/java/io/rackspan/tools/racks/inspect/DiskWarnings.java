@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.tools.racks.inspect;
+
+import org.apache.kafka.common.protocol.Message;
+
+import io.rackspan.failover.BadDirectory;
+import io.rackspan.failover.LowSpace;
+import io.rackspan.failover.SlowDirectory;
+import io.rackspan.prediction.ClusterView;
+import io.rackspan.tools.racks.common.Output;
+import io.rackspan.tools.racks.common.Report;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Turns the brokers' reports on their log directories into warnings, the most urgent first. */
+record DiskWarnings(List<BadDirectory> bad, List<LowSpace> low, List<SlowDirectory> slow) {
+
+    private static final String STALLED_WRITES = "stalled-writes";
+    private static final String FULL = "full-directory";
+    private static final String SLOW = "slow-directory";
+
+    /** A directory is slow from this share, if that is {@link #SLOW_FACTOR} times the share of another replica. */
+    private static final int SLOW_PERCENT = 10;
+    private static final int SLOW_FACTOR = 3;
+
+    private static final String FREE_SPACE = "Enlarge the volume, or delete records that you no longer need by "
+        + "lowering retention.ms or with kafka-delete-records.sh. Do not delete segment files.";
+
+    static DiskWarnings in(Message response) {
+        return new DiskWarnings(BadDirectory.in(response), LowSpace.in(response), SlowDirectory.in(response));
+    }
+
+    /** The summary of the first warning about a disk that affects writes, which the metadata does not show. */
+    static Optional<String> effectOnWrites(Output output) {
+        return output.warnings().stream().flatMap(warning -> Optional.ofNullable(switch (warning.kind()) {
+            case STALLED_WRITES -> "A hung disk stalls writes";
+            case FULL -> "A full disk accepts no writes";
+            case SLOW -> "A slow disk delays writes";
+            default -> null;
+        }).stream()).findFirst();
+    }
+
+    /** @param running the brokers that are not fenced */
+    void addTo(Output output, ClusterView view, List<Integer> running) {
+        bad.stream().filter(BadDirectory::isHung).forEach(hung -> addHung(output, hung, running));
+        bad.stream().filter(BadDirectory::isFailed).forEach(failed -> addFailed(output, failed));
+        low.stream().filter(each -> !isUnusable(each.broker(), each.path()))
+            .sorted(Comparator.comparing(each -> !each.isFull())).forEach(each -> addLow(output, each));
+        slow.stream().filter(each -> running.contains(each.broker()) && !isUnusable(each.broker(), each.path()))
+            .forEach(each -> addSlow(output, each, view, running));
+    }
+
+    private boolean isUnusable(int broker, String path) {
+        return bad.stream().filter(each -> each.isHung() || each.isFailed())
+            .anyMatch(each -> each.broker() == broker && each.path().equals(path));
+    }
+
+    private static void addHung(Output output, BadDirectory hung, List<Integer> running) {
+        boolean isRunning = running.contains(hung.broker());
+        output.warn(isRunning ? STALLED_WRITES : "hung-directory",
+            name(hung.broker(), hung.path()) + " has been hung for " + hung.stalledMs() / 1000 + " s. "
+            + (isRunning ? "Writes to its partitions stall until the disk responds. If only this broker's disk hangs "
+                + "and ok-to-stop allows it, kill the broker." : "The broker is fenced until the disk responds."));
+    }
+
+    private void addFailed(Output output, BadDirectory failed) {
+        boolean lacksSpace =
+            low.stream().anyMatch(each -> each.broker() == failed.broker() && each.path().equals(failed.path()));
+        output.warn("failed-directory", name(failed.broker(), failed.path()) + (lacksSpace
+            ? " has failed, and its disk is full. Enlarge the volume or remove other programs' files, and restart the "
+                + "broker with its data."
+            : " has failed. Correct the error in the broker's log and restart the broker with its data. Replace the "
+                + "disk only if it is broken."));
+    }
+
+    private static void addLow(Output output, LowSpace space) {
+        String sizes = Report.size(space.freeBytes()) + " are free, and the reserve is "
+            + Report.size(space.reserveBytes()) + ". ";
+        output.warn(space.isFull() ? FULL : "filling-directory", name(space.broker(), space.path())
+            + (space.isFull() ? " is full: " + sizes + "Its partitions reject writes unless replicas with room can "
+                + "take over. " : " is nearly full: " + sizes) + FREE_SPACE);
+    }
+
+    private void addSlow(Output output, SlowDirectory directory, ClusterView view, List<Integer> running) {
+        if (directory.percent() < SLOW_PERCENT) {
+            return;
+        }
+        peers(directory.broker(), view).stream().filter(running::contains).min(Comparator.comparing(this::slowPercent))
+            .filter(best -> directory.percent() >= SLOW_FACTOR * slowPercent(best))
+            .ifPresent(best -> output.warn(SLOW, name(directory.broker(), directory.path()) + " is slow: appends "
+                + "waited during " + directory.percent() + " % of the last " + SlowDirectory.WINDOW_MS / 1000
+                + " s, compared with " + slowPercent(best) + " % on broker " + best + ". Check the disk. To move "
+                + "leadership off the broker meanwhile, run: "
+                + output.command("drain", String.valueOf(directory.broker()))));
+    }
+
+    /** The other brokers that replicate a partition of this one. */
+    private static Set<Integer> peers(int broker, ClusterView view) {
+        return view.topics().values().stream().flatMap(topic -> topic.partitions().stream())
+            .map(ClusterView.Partition::replicas).filter(replicas -> replicas.contains(broker)).flatMap(List::stream)
+            .filter(replica -> replica != broker).collect(Collectors.toSet());
+    }
+
+    private int slowPercent(int broker) {
+        return slow.stream().filter(each -> each.broker() == broker).mapToInt(SlowDirectory::percent).max().orElse(0);
+    }
+
+    private static String name(int broker, String path) {
+        return "Log directory " + path + " of broker " + broker;
+    }
+}

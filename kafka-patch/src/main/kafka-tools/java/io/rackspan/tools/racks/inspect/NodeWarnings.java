@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.tools.racks.inspect;
+
+import org.apache.kafka.clients.ClientUtils;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.FinalizedVersionRange;
+import org.apache.kafka.common.Node;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.network.ChannelBuilder;
+import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
+import org.apache.kafka.common.utils.LogContext;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.server.common.KRaftVersion;
+
+import io.rackspan.common.BlockingClient;
+import io.rackspan.prediction.ClusterView;
+import io.rackspan.tools.racks.common.UsageException;
+import io.rackspan.tools.racks.connect.ClientSettings;
+import io.rackspan.tools.racks.connect.Invocation;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+
+/** Warnings about disks and controllers, which the state of the partitions does not show. */
+final class NodeWarnings {
+
+    private static final int TIMEOUT_MS = 3000;
+    private static final int BROKERS_ASKED = 3;
+
+    private NodeWarnings() {
+    }
+
+    /** Warns of a static quorum. With a single voter there is no stale controller that could win. */
+    static void addQuorum(Invocation call, ClusterView view) throws ExecutionException, InterruptedException {
+        if (view.voters().size() < 2) {
+            return;
+        }
+        FinalizedVersionRange level =
+            call.admin().describeFeatures().featureMetadata().get().finalizedFeatures().get(KRaftVersion.FEATURE_NAME);
+        if (level == null || level.maxVersionLevel() == 0) {
+            call.output().warn("static-quorum", "The controller quorum is static, so acknowledged records are not "
+                + "guaranteed to survive the loss of a controller's disk. Convert it to a dynamic quorum: "
+                + call.output().kafkaCommand("kafka-features.sh", "upgrade", "--feature", "kraft.version=1"));
+        }
+    }
+
+    /** Warns of failed, hung, full and slow log directories. */
+    static void addDisks(Invocation call, ClusterView view) throws InterruptedException, UsageException {
+        try {
+            Collection<Node> running =
+                call.admin().describeCluster(new DescribeClusterOptions().timeoutMs(TIMEOUT_MS)).nodes().get();
+            read(call, running).addTo(call.output(), view, running.stream().map(Node::id).toList());
+        } catch (IOException | ExecutionException e) {
+            call.output().warn("unknown-directories", "The state of the log directories is unknown: " + e.getMessage());
+        }
+    }
+
+    /** Asks the controller through any broker, because a broker with a hung disk may not respond. */
+    private static DiskWarnings read(Invocation call, Collection<Node> brokers)
+            throws IOException, UsageException {
+        IOException failure = new IOException("No broker is running");
+        Comparator<Node> gatewayFirst = Comparator.comparing(node -> node.id() != call.connection().gateway().id());
+        ChannelBuilder channels =
+            ClientUtils.createChannelBuilder(ClientSettings.config(call.options()), Time.SYSTEM, new LogContext());
+        try (BlockingClient client = new BlockingClient(channels, TIMEOUT_MS)) {
+            for (Node broker : brokers.stream().sorted(gatewayFirst).limit(BROKERS_ASKED).toList()) {
+                try {
+                    return DiskWarnings.in(client.send(InetSocketAddress.createUnresolved(broker.host(), broker.port()),
+                        new ListPartitionReassignmentsRequest.Builder(
+                            new ListPartitionReassignmentsRequestData().setTopics(List.of()))));
+                } catch (IOException e) {
+                    failure = e;
+                }
+            }
+        }
+        throw failure;
+    }
+}
