@@ -50,7 +50,11 @@ class LostMetadata(RackTest):
         """The topic that the controller knows keeps all records. The other one stays on the disks."""
         with self.racks(self.spec("a:1,b:1", settings=acks.CALM), _ALLOWED, shared=False) as kafka:
             self.topics(kafka).create("old", _ASSIGNMENT, **TWO_SITES)
+            # A backup that names a leader lets that broker lead for a moment, which erases its later epochs.
+            kafka.kafka.stop("brokers")
             backups.back_up(kafka.node("ctrl-1"), "backup")
+            kafka.kafka.start("brokers")
+            kafka.kafka.wait_in_sync(SECONDS)
             newer = self._fill(kafka, "new")
             for replicas in [[2, 1], [1, 2]] * (_LOST_EPOCHS // 2):
                 reassign(kafka.kafka, "old", {0: replicas})
