@@ -18,8 +18,7 @@ from pathlib import Path
 from harness.tests.support import class_files
 
 PACKAGES = ("harness", "spark_analysis", "system_tests/lib")
-# Tests and the implementation of commands. Commands are compared by their verbs and flags instead.
-_INTERNAL = {"tests", "cli", "benchmarks"}
+API_PAGE = "docs/reference/python-api.md"
 _LIST_COMMANDS = """
 import typer.main
 from harness.cli.app import app
@@ -69,12 +68,16 @@ def java_names(home: Path, classes: list[str]) -> Iterator[str]:
 
 
 def python_names(root: Path) -> Iterator[str]:
-    """One line for each module: its constants, functions with their parameters, classes, and `Class.member`."""
-    for file in _sources(root):
-        parts = file.relative_to(root).with_suffix("").parts
-        if _INTERNAL.isdisjoint(parts[:2]) and parts[-1] != "__main__":
-            names = _definitions(ast.parse(file.read_text(encoding="utf-8")).body, "")
-            yield " ".join(["python", ".".join(parts).removesuffix(".__init__"), *dict.fromkeys(names)])
+    """One line for each public module: its constants, functions with their parameters, classes, and `Class.member`."""
+    for module in public_modules(root):
+        source = (root / f"{module.replace('.', '/')}.py").read_text(encoding="utf-8")
+        yield " ".join(["python", module, *dict.fromkeys(_definitions(ast.parse(source).body, ""))])
+
+
+def public_modules(root: Path) -> dict[str, list[str]]:
+    """The modules that the page of the API lists, each with the names that its row mentions."""
+    rows = re.findall(r"^\| `([\w.]+)` \|(.*)", (root / API_PAGE).read_text(encoding="utf-8"), re.MULTILINE)
+    return {module: re.findall(r"`(\w+)`", contents) for module, contents in rows}
 
 
 def _sources(root: Path) -> list[Path]:
