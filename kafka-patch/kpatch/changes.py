@@ -22,7 +22,7 @@ def text(up: upstream.Upstream, libs: Path) -> str:
     present = {p.name for p in libs.iterdir()}
     wrong = [f"{n}: not in {libs.parent.name}" for n in sorted(official.keys() - present)]
     wrong += [f"{n}: no official jar" for n in sorted(present - official.keys())]
-    patches = [series.parse(n, (paths.PATCHES / n).read_text()) for n in series.read_series(paths.PATCHES)]
+    patches = series.parsed(paths.PATCHES)
     modules = {m.artifact: m for m in up.modules}
     lines = []
     for name in sorted(official.keys() & present):

@@ -49,7 +49,7 @@ def licences(folder: Path) -> list[str]:
 
 def check(up: upstream.Upstream, sources: dict[str, Path], patches: Path = paths.PATCHES) -> list[str]:
     """All findings on a patch folder, empty when it is sound."""
-    texts = {name: (patches / name).read_text() for name in series.read_series(patches)}
+    texts = series.read(patches)
     parsed = []
     found: list[str] = []
     for name, text in texts.items():

@@ -66,10 +66,9 @@ def _prefixes(up: upstream.Upstream, args: argparse.Namespace) -> None:
 
 
 def _list(up: upstream.Upstream, _: argparse.Namespace) -> None:
-    for name in series.read_series(paths.PATCHES):
-        patch = series.parse(name, (paths.PATCHES / name).read_text())
+    for patch in series.parsed(paths.PATCHES):
         added, removed = sum(f.added for f in patch.files), sum(f.removed for f in patch.files)
-        print(f"{name}\t{patch.trailers.get('Proposal', '')}\t{len(patch.files)} files\t+{added} -{removed}")
+        print(f"{patch.name}\t{patch.trailers.get('Proposal', '')}\t{len(patch.files)} files\t+{added} -{removed}")
 
 
 def _show(up: upstream.Upstream, args: argparse.Namespace) -> None:

@@ -53,7 +53,7 @@ def inputs() -> str:
     found = hashlib.sha256((paths.KAFKA_PATCH / "upstream.toml").read_bytes())
     for role in ("sources", "runtime", "scalac"):
         found.update("".join(f"{role} {a.file.name} {a.sha256}\n" for a in upstream.artifacts(role)).encode())
-    steps = [Path(__file__).with_name(f"{name}.py") for name in ("compile", "git", "series", "worktree")]
+    steps = [Path(__file__).with_name(f"{name}.py") for name in ("compile", "git", "positions", "series", "worktree")]
     own = [p for folder in (paths.PATCHES, paths.OWN) for p in sorted(folder.rglob("*")) if p.is_file()]
     for file in [*steps, *own]:
         found.update(f"{file.name}\0".encode() + file.read_bytes() + b"\0")

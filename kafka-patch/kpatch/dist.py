@@ -85,15 +85,15 @@ def assemble(
     texts = next(iter(upstream.artifacts("licences"))).file
     others = [a for a in libraries if a.group != "org.apache.kafka"]
     licences.write(others, licences.table(TEMPLATES / "licenses.toml"), texts, new / "licenses")
-    patches = {p: paths.PATCHES / p for p in series.read_series(paths.PATCHES)} if kind == "rackspan" else {}
+    patches = {p: text.encode() for p, text in series.read(paths.PATCHES).items()} if kind == "rackspan" else {}
     if up.custom:
-        patches |= {f"{up.custom.name}/{file.stem}.patch": file for file in up.custom.patches}
+        patches |= {f"{up.custom.name}/{file.stem}.patch": file.read_bytes() for file in up.custom.patches}
     facts = {
         "distribution": kind,
         "name": target.name,
         "base": {"name": up.name, "version": up.version, "scala": up.scala},
         "build": up.build if kind == "rackspan" else 0,
-        "patches": {p: _sha256(file) for p, file in patches.items()},
+        "patches": {p: hashlib.sha256(data).hexdigest() for p, data in patches.items()},
         "jars": {p.name: _sha256(p) for p in sorted(libs.iterdir())},
     }
     if up.custom:

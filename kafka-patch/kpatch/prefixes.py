@@ -24,11 +24,10 @@ def check(up: upstream.Upstream, sources: dict[str, Path], out: Path, say: compi
     own_files.remove_sources(tree)
     worktree.import_base(tree, up, sources)
     own = [file for module in up.modules for file in sorted(module.own.rglob("*.java"))]
-    names = series.read_series(paths.PATCHES)
+    texts = series.read(paths.PATCHES)
     tool = compiler.tools()
     with resident.compilers(tool.java, tool.scalac) as warm:
-        for name in names:
-            text = (paths.PATCHES / name).read_text()
+        for name, text in texts.items():
             worktree.apply_patch(tree, series.parse(name, text), text)
             chosen = needed(_added(tree), own)
             try:
@@ -42,7 +41,7 @@ def check(up: upstream.Upstream, sources: dict[str, Path], out: Path, say: compi
                     "Move the code that it needs from later patches into it, or move it after them",
                 ) from e
             say(f"{name}: compiles, with {len(chosen)} of {len(own)} Rackspan classes")
-    return len(names)
+    return len(texts)
 
 
 def needed(text: str, own: Iterable[Path]) -> frozenset[Path]:

@@ -15,7 +15,7 @@ _CONTEXT = "--unified=10"
 
 def show(name: str, up: upstream.Upstream, sources: dict[str, Path], patches: Path) -> str:
     """One patch, or all changes to one Kafka file, which is named by the end of its path. Raises KpatchError."""
-    stored = [series.parse(n, (patches / n).read_text(encoding="utf-8")) for n in series.read_series(patches)]
+    stored = series.parsed(patches)
     commits = {Path(patch.name).stem: f"HEAD~{age}" for age, patch in enumerate(reversed(stored))}
     patched = sorted({file.path for patch in stored for file in patch.files})
     commit = commits.get(name.removesuffix(".patch"))

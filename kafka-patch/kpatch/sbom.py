@@ -124,10 +124,9 @@ def _component(
 def _patches() -> dict[str, list[str]]:
     """artifact -> the patches that touch its sources, in their order."""
     found: dict[str, list[str]] = {}
-    for name in series.read_series(paths.PATCHES):
-        patch = series.parse(name, (paths.PATCHES / name).read_text())
+    for patch in series.parsed(paths.PATCHES):
         for artifact in dict.fromkeys(file.path.split("/", 1)[0] for file in patch.files):
-            found.setdefault(artifact, []).append(name)
+            found.setdefault(artifact, []).append(patch.name)
     return found
 
 

@@ -41,9 +41,8 @@ def test_a_base_has_the_proposals_of_the_product(base: Path) -> None:
     names = series.read_series(base / "patches")
     main_only = ("mirror-excludes.patch", "shell-image.patch")
     assert names == [name for name in series.read_series(paths.PATCHES) if name not in main_only]
-    for name in names:
-        ours = series.parse(name, (paths.PATCHES / name).read_text())
-        other = series.parse(name, (base / "patches" / name).read_text())
+    for other in series.parsed(base / "patches"):
+        ours = series.parse(other.name, (paths.PATCHES / other.name).read_text())
         assert (other.subject, other.trailers) == (ours.subject, ours.trailers)
 
 
