@@ -22,7 +22,8 @@ import scala.Tuple2;
  * have the append that it lacks and meet both minimums. Any ISR shrink is safe, so these rules concern availability:
  *
  * <ul>
- * <li>Only a follower that makes no progress is stalled. A slow one slows the producers, as in Kafka.</li>
+ * <li>Only a follower that makes no progress and sends no {@link Receipt} is stalled. A slow one slows the producers,
+ *     as in Kafka.</li>
  * <li>The high watermark does not wait for a removed follower while it {@linkplain FollowerLag#isLagging lags}.</li>
  * <li>It rejoins as soon as it has reached the high watermark.</li>
  * <li>The high watermark does not wait for a replica outside the ISR that a throttle has stopped.</li>
@@ -203,6 +204,9 @@ public final class EarlyRemovalGate {
         long nowMs = watch.clockMs();
         long end = end(follower.id);
         boolean wasOverdue = lag.isOverdue();
+        if (isMember) { // Outside the ISR, only reported records show whether it is catching up
+            lag.observeReceipts();
+        }
         lag.observe(end >= 0, isMember ? Math.max(end, log.highWatermark()) : end, log.logEndOffset(), nowMs);
         if (!wasOverdue && lag.isOverdue() && follower.phase() == Phase.REMOVED) {
             follower.pace.stalled(nowMs); // Otherwise a follower whose every fetch takes too long would never return

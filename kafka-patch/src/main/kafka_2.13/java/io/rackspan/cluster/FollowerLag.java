@@ -20,6 +20,7 @@ final class FollowerLag {
     private long awaitedSinceMs;
     private long delayMs;
     private long replicatedSinceMs;
+    private long receivingAtMs;
     private boolean awaitsFirstFetch;
     private boolean isOverdue;
     private long resumedAtMs = NONE;
@@ -38,6 +39,17 @@ final class FollowerLag {
         pace.fetched(nowMs);
         if (fetchedAtMs != nowMs) {
             fetchedAtMs = nowMs;
+        }
+    }
+
+    /**
+     * Counts the follower's receipts as progress, unless it has stopped fetching this partition. A fetcher that is busy
+     * with a response cannot send the first fetch of a leader epoch either.
+     */
+    void observeReceipts() {
+        if (awaited != NONE) {
+            long fetchedUntilMs = (awaitsFirstFetch ? awaitedSinceMs : fetchedAtMs) + startupMs;
+            receivingAtMs = Math.max(receivingAtMs, pace.receivingAtMs(fetchedUntilMs));
         }
     }
 
@@ -65,7 +77,7 @@ final class FollowerLag {
             awaitsFirstFetch = !hasFetched;
         }
         delayMs = nowMs - awaitedSinceMs;
-        isOverdue = nowMs - progressAtMs() >= pace.limitMs() || isSilent(nowMs);
+        isOverdue = nowMs - Math.max(progressAtMs(), receivingAtMs) >= pace.limitMs() || isSilent(nowMs);
         isLagging = isOverdue || isLagging && isCatchingUp(logEnd - end, nowMs);
     }
 

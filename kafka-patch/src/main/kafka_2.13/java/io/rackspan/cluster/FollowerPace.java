@@ -1,17 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.cluster;
 
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
  * What a leader has learned about another broker across all partitions: its usual replication delay, when it last made
- * progress, and how often it has stalled. Times are those of {@link StallWatch#clockMs}. Only {@link #fetched} and
- * {@link #advanced} are called outside the rounds of the watch.
+ * progress, and how often it has stalled. Times are those of {@link StallWatch#clockMs}. Only {@link #fetched},
+ * {@link #advanced}, {@link #receiving} and {@link #foundNarrow} are called outside the rounds of the watch.
  */
 final class FollowerPace {
 
     /** Each period of this length without a stall cancels one earlier stall. */
     static final long CALM_MS = 60_000;
+
+    /** How long a link counts as narrow after a slow response. */
+    static final long NARROW_MS = 10_000;
+
+    /** The least usual delay on a narrow link, where fetches and receipts queue behind records or are lost. */
+    static final long NARROW_DELAY_MS = 500;
 
     /** Assumed until the first sample. It covers two round trips of 400 ms. */
     private static final long ASSUMED_DELAY_MS = 375;
@@ -23,13 +31,19 @@ final class FollowerPace {
     private static final long NO_SAMPLE = -1;
     private static final long NOT_STALLED = Long.MAX_VALUE;
 
+    /** A fetcher's last {@link Receipt}, which is valid for the partitions that it has fetched since that time. */
+    private record Receiving(long fetchedSinceMs, long atMs) { }
+
     private final Supplier<StallWatch.Settings> settings;
+    private final Map<String, Receiving> byFetcher = new ConcurrentHashMap<>();
     private double usualDelayMs = ASSUMED_DELAY_MS;
     private boolean isMeasured = false;
     private long slowestSampleMs = NO_SAMPLE;
     private int stalls = 0;
     private long stalledAtMs = NOT_STALLED;
     private long calmSinceRealMs;
+    private volatile boolean isNarrow = false;
+    private volatile long narrowUntilRealMs = Long.MIN_VALUE;
     private volatile long advancedAtMs;
     private volatile long fetchedAtMs;
     private volatile boolean isSuspected = false;
@@ -46,7 +60,7 @@ final class FollowerPace {
 
     /** The time without progress after which it is overdue. A fetch cycle can double a distant follower's delay. */
     long limitMs() {
-        return thresholdMs() + 2 * (long) usualDelayMs;
+        return thresholdMs() + 2 * Math.max((long) usualDelayMs, isNarrow ? NARROW_DELAY_MS : 0);
     }
 
     /** Records the delay of one append. It is capped, so that a long stall does not hide the next one. */
@@ -57,6 +71,7 @@ final class FollowerPace {
     /** Counts the slowest sample of the round, so that the number of partitions does not matter. */
     void endRound(long realMs) {
         countStalls(realMs);
+        isNarrow = realMs < narrowUntilRealMs;
         if (slowestSampleMs != NO_SAMPLE) {
             usualDelayMs += (isMeasured ? SAMPLE_WEIGHT : 1) * (slowestSampleMs - usualDelayMs);
             isMeasured = true;
@@ -90,6 +105,25 @@ final class FollowerPace {
 
     long advancedAtMs() {
         return advancedAtMs;
+    }
+
+    void receiving(String fetcher, long fetchedSinceMs, long nowMs) {
+        byFetcher.put(fetcher, new Receiving(fetchedSinceMs, nowMs));
+        fetched(nowMs);
+    }
+
+    /** The time of the last receipt that is valid for a partition that counts as fetched until that time, or 0. */
+    long receivingAtMs(long fetchedUntilMs) {
+        long atMs = 0;
+        for (Receiving receiving : byFetcher.values()) {
+            atMs = receiving.fetchedSinceMs <= fetchedUntilMs ? Math.max(atMs, receiving.atMs) : atMs;
+        }
+        return atMs;
+    }
+
+    void foundNarrow(long realMs) {
+        narrowUntilRealMs = realMs + NARROW_MS;
+        isNarrow = true;
     }
 
     /** Called for each partition of each fetch, so it avoids writes. */

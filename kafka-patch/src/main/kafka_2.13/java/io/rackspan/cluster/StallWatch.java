@@ -126,6 +126,25 @@ public final class StallWatch {
         }
     }
 
+    /** Takes the receipt of an authorized follower. The client id tells its fetchers apart. */
+    public void received(int broker, String clientId, Receipt receipt) {
+        FollowerPace pace = paces.get(broker);
+        if (pace != null) {
+            pace.receiving(clientId, clockMs - receipt.fetchedMsAgo(), clockMs);
+            if (receipt.isSlow()) {
+                foundNarrow(broker);
+            }
+        }
+    }
+
+    /** A response between this broker and the other has been slow, in either direction. */
+    public void foundNarrow(int broker) {
+        FollowerPace pace = paces.get(broker);
+        if (pace != null) {
+            pace.foundNarrow(time.hiResClockMs());
+        }
+    }
+
     void markRemoval() {
         removalListener.run();
     }

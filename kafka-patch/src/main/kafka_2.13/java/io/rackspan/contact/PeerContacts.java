@@ -36,6 +36,11 @@ public final class PeerContacts {
             heardMs = time.hiResClockMs();
         }
 
+        /** A part of a response has arrived. */
+        public void heard() {
+            heardMs = time.hiResClockMs();
+        }
+
         /** A fetcher has ended and no longer expects a response. */
         public void abandoned() {
             askedMs = NEVER;

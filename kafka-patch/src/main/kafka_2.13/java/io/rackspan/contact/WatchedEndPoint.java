@@ -32,6 +32,10 @@ public final class WatchedEndPoint extends StreamingEndPoint {
         // Kafka's tests pass a mocked replica manager, which has no contacts.
         this.leader = Objects.requireNonNullElseGet(replicas.peerContacts(), () -> new PeerContacts(Time.SYSTEM))
             .peer(connection.brokerEndPoint().id());
+        connection.receipts().onSlowBytes(() -> {
+            leader.heard();
+            replicas.stallWatch().foundNarrow(connection.brokerEndPoint().id());
+        });
     }
 
     @Override

@@ -5,6 +5,7 @@ import kafka.server.BlockingSend;
 import kafka.server.BrokerBlockingSender;
 
 import org.apache.kafka.clients.ClientResponse;
+import org.apache.kafka.clients.KafkaClient;
 import org.apache.kafka.clients.NetworkClient;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -78,6 +79,10 @@ public final class StreamConnection implements BlockingSend {
         return sender.toString();
     }
 
+    public Receipts receipts() {
+        return sender.receipts();
+    }
+
     /** Lets the kernel size the receive buffer from now on. A fixed size cannot be undone, so it reconnects once. */
     void leaveBufferToKernel() {
         if (!sender.kernelSizesBuffer().getAndSet(true)) {
@@ -127,15 +132,20 @@ public final class StreamConnection implements BlockingSend {
             }
             poll(POLL_MS);
         }
+        sentNanos.add(System.nanoTime());
+        send(client, node, request, time.milliseconds());
+        poll(0); // The request is the follower's acknowledgement, so it must not wait for the next append.
+    }
+
+    /** Queues a request as it is, with its tagged fields, on a connection that is ready. */
+    static void send(KafkaClient client, String node, FetchRequest request, long nowMs) {
         var builder = new AbstractRequest.Builder<FetchRequest>(ApiKeys.FETCH, request.version()) {
             @Override
             public FetchRequest build(short version) {
                 return request;
             }
         };
-        sentNanos.add(System.nanoTime());
-        client.send(client.newClientRequest(node, builder, time.milliseconds(), true), time.milliseconds());
-        poll(0); // The request is the follower's acknowledgement, so it must not wait for the next append.
+        client.send(client.newClientRequest(node, builder, nowMs, true), nowMs);
     }
 
     /** Waits for the next response. The client's request timeout bounds the wait. */

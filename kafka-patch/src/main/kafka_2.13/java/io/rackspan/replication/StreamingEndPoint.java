@@ -92,14 +92,17 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
                 distance.foundNear();
                 end("the leader is near", RETRY_NANOS);
             } else {
-                short version = metadataVersion.apply().fetchRequestVersion();
-                FetchRequest.Builder empty = FetchRequest.Builder.forReplica(version, config.brokerId(),
-                    (Long) brokerEpoch.apply(), config.replicaFetchWaitMaxMs(), 1, Map.of());
-                empty.setMaxBytes(config.replicaFetchResponseMaxBytes());
-                return new ResultWithPartitions<>(Optional.of(new ReplicaFetch(stream.positions(), empty)), offline);
+                ReplicaFetch fetch = new ReplicaFetch(stream.positions(), emptyFetch());
+                return new ResultWithPartitions<>(Optional.of(fetch), offline);
             }
         }
         return super.buildFetch(partitions);
+    }
+
+    private FetchRequest.Builder emptyFetch() {
+        short version = metadataVersion.apply().fetchRequestVersion();
+        return FetchRequest.Builder.forReplica(version, config.brokerId(), (Long) brokerEpoch.apply(),
+            config.replicaFetchWaitMaxMs(), 1, Map.of()).setMaxBytes(config.replicaFetchResponseMaxBytes());
     }
 
     @Override
@@ -125,7 +128,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         }
     }
 
-    /** Decides at intervals whether the settings and partitions call for a stream. Returns true if it did so now. */
+    /** Decides at intervals whether settings and partitions call for a stream and receipts. True if it did so now. */
     private boolean review(Set<TopicPartition> partitions) {
         long now = System.nanoTime();
         if (now - nextReviewNanos < 0) {
@@ -137,10 +140,12 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         if (hasLevel && !hasConfiguredBuffer) {
             connection.leaveBufferToKernel();
         }
+        boolean requiresRacks =
+            hasLevel && partitions.stream().anyMatch(partition -> rules.minRacks(partition.topic()) > 1);
+        connection.receipts().sendWith(requiresRacks ? () -> emptyFetch().build() : null);
         // A stream sends records at once, which would ignore a minimum size and a full disk.
-        wanted = hasLevel && !lacksRoom() &&
-            config.getBoolean(PipeliningConfigs.FETCH_STREAM_ENABLE) && config.replicaFetchMinBytes() <= 1 &&
-            partitions.stream().anyMatch(partition -> rules.minRacks(partition.topic()) > 1);
+        wanted = requiresRacks && !lacksRoom() &&
+            config.getBoolean(PipeliningConfigs.FETCH_STREAM_ENABLE) && config.replicaFetchMinBytes() <= 1;
         long configured = TimeUnit.MILLISECONDS.toNanos(config.getInt(PipeliningConfigs.FETCH_STREAM_MIN_RTT_MS));
         if (!wanted || configured != minRoundTripNanos) {
             nextAttemptNanos = now; // The reason for a pause may not hold under the next settings.
