@@ -164,6 +164,22 @@ final class LedgerGateTest extends LeaderTest {
     }
 
     @Test
+    void aRenewalContinuesTheRangeUnlessThePromiseChanges() {
+        broker.controllerChangesIsr(List.of(1, 2));
+        degrade("x");
+        broker.controllerNotes();
+        String renewal = "to=1,from=2,since=2026-01-01T00:00:40Z,until=2999-01-02T00:00:40Z,by=User:b,reason=x";
+        broker.publish(LeaderFixture.config(ConfigResource.Type.TOPIC, LeaderFixture.TOPIC, Degrade.NAME, renewal));
+        CompletableFuture<PartitionResponse> all = broker.produce(ALL);
+        broker.everyoneFetches();
+        assertNull(note());
+        assertEquals(Errors.NONE, now(all));
+        broker.publish(LeaderFixture.config(ConfigResource.Type.TOPIC, LeaderFixture.TOPIC, Degrade.NAME, renewal.replace("from=2", "from=3")));
+        broker.controllerNotes();
+        assertEquals("[0-1 2 rack(s), 1- 3 rack(s)]", ledger());
+    }
+
+    @Test
     void aSecondDegradeHasARangeOfItsOwn() {
         broker.controllerChangesIsr(List.of(1, 2));
         degrade("x");

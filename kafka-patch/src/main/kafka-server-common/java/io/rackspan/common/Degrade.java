@@ -107,6 +107,11 @@ public record Degrade(int to, String from, Instant since, Instant until, String 
         return new Degrade(to, own, since, until, by, reason, replicas);
     }
 
+    /** True if this degrade has the minimums and the reason of an earlier one, which may be null. The period and the principal can differ. */
+    public boolean renews(Degrade earlier) {
+        return earlier != null && to == earlier.to && replicas == earlier.replicas && reason.equals(earlier.reason);
+    }
+
     /** The form that is stored. */
     @Override
     public String toString() {

@@ -27,7 +27,12 @@ public final class LedgerGate {
     private final RackGates racks;
 
     /** What the metadata had at a partition epoch. */
-    private record Registered(Ledger ledger, int epoch) { }
+    private record Registered(Ledger ledger, int epoch, Degrade ofOpenRange) {
+
+        Registered(Ledger ledger, int epoch) {
+            this(ledger, epoch, ledger.open() == null ? null : Degrade.of(ledger.open().degrade()));
+        }
+    }
 
     private volatile Registered registered = new Registered(Ledger.EMPTY, NEVER);
 
@@ -105,15 +110,21 @@ public final class LedgerGate {
         return note;
     }
 
+    /** True if the open range stands for this degrade too. A range for each renewal would rewrite the metadata of every partition. */
+    private boolean covers(Registered now, Degrade degrade) {
+        return degrade.equals(now.ofOpenRange) || degrade.renews(now.ofOpenRange) && promised(degrade) == now.ledger.open().promised();
+    }
+
     private LedgerNote note(Degrade degrade, Collection<Integer> proposed, long answered, long nowMs) {
-        Ledger known = registered.ledger;
+        Registered now = registered;
+        Ledger known = now.ledger;
         boolean below = isBelow(degrade, proposed);
         if (!below && known.ranges().isEmpty())
             return null;
         UnifiedLog log = partition.log();
         if (log == null)
             return null;
-        boolean continues = below && isOpen() && known.open().degrade().equals(degrade.toString());
+        boolean continues = below && isOpen() && covers(now, degrade);
         long highWatermark = log.highWatermark();
         LedgerNote note = LedgerNote.of(metadata.brokerRacks().span(proposed), highWatermark, nowMs);
         if (known.open() != null && !continues)
