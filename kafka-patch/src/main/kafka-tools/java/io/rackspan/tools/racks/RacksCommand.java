@@ -113,7 +113,8 @@ public final class RacksCommand {
         }
         Output output = Output.of(System.out, options);
         try (Connection connection = ClientSettings.connect(options)) {
-            return verb.run(new Invocation(connection, options, output));
+            int exitCode = verb.run(new Invocation(connection, options, output));
+            return exitCode == 0 && !output.access().isComplete() ? UNKNOWN : exitCode;
         } catch (NoQuorumException e) {
             Failures.noQuorum(output.isJson() ? Output.of(System.err, options) : output, e.silent()).print();
             return UNKNOWN;

@@ -73,6 +73,19 @@ final class DrainVerbTest {
     }
 
     @Test
+    void undoKeepsTheOrderOfAHiddenTopicForALaterRun() throws Exception {
+        Map<String, Partition> before = threeTopics();
+        drain(1);
+        Partition hidden = cluster.partitions.remove("led");
+        cluster.seesAllTopics = false;
+        undo();
+        cluster.partitions.put("led", hidden);
+        cluster.seesAllTopics = true;
+        assertEquals(0, undo().exitCode());
+        assertEquals(before, cluster.partitions);
+    }
+
+    @Test
     void aDryRunChangesNothing() throws Exception {
         Map<String, Partition> before = threeTopics();
         dryRun = true;

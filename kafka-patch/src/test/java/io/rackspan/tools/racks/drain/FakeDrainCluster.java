@@ -31,6 +31,7 @@ public final class FakeDrainCluster implements Drain.Cluster {
     public final Set<Integer> marked = new HashSet<>();
     int level = 2;
     public int changesUntilInterrupt = Integer.MAX_VALUE;
+    boolean seesAllTopics = true;
     Runnable onPause = () -> { };
 
     public void put(String topic, List<Integer> replicas, Integer... isr) {
@@ -51,6 +52,11 @@ public final class FakeDrainCluster implements Drain.Cluster {
     @Override
     public Set<TopicPartition> reassigning() {
         return reassigning;
+    }
+
+    @Override
+    public boolean seesAllTopics() {
+        return seesAllTopics;
     }
 
     @Override

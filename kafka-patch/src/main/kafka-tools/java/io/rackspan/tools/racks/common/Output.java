@@ -40,6 +40,7 @@ public final class Output {
     private final List<String> connection;
     private final List<String> controllerRacks;
     private Reach reach = Reach.ALL;
+    private Access access = Access.FULL;
     private boolean isWithheld;
 
     public Output(PrintStream stream, boolean json) {
@@ -82,6 +83,25 @@ public final class Output {
 
     public Reach reach() {
         return reach;
+    }
+
+    /** Notes the topics that the verb depends on and may not read. Reports, documents and the exit code then say so. */
+    public void restrict(Access latest) {
+        access = latest;
+    }
+
+    public Access access() {
+        return access;
+    }
+
+    /** Turns a yes into unknown if the verb may not read all topics that it depends on. */
+    public Verdict restricted(Verdict answer) {
+        return answer == Verdict.YES && !access.isComplete() ? Verdict.UNKNOWN : answer;
+    }
+
+    /** The first line of a report, which must not claim anything about topics that were not read. */
+    public String qualified(String verdict) {
+        return access.isComplete() ? verdict : "Only for the topics that can be read: " + verdict;
     }
 
     /**
@@ -149,6 +169,11 @@ public final class Output {
     public void json(Map<String, Object> document) {
         if (!reach.silent().isEmpty()) {
             document.put("unreachableBrokers", reach.silent());
+        }
+        if (!access.isComplete()) {
+            document.computeIfPresent("answer", (__, answer) -> restricted((Verdict) answer));
+            document.put("unreadableTopics", access.unreadable());
+            document.put("mayHideTopics", access.mayHideTopics());
         }
         try {
             MAPPER.writeValue(stream, document);

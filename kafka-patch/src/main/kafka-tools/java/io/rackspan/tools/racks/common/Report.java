@@ -35,7 +35,10 @@ public final class Report {
 
     public Report(Output output, String verdict) {
         this.output = output;
-        this.verdict = verdict;
+        this.verdict = output.qualified(verdict);
+        if (!output.access().isComplete()) {
+            causes.add("Warning: The result is incomplete. " + output.access().describe());
+        }
         if (!output.reach().silent().isEmpty()) {
             causes.add("Warning: " + output.reach().describe());
         }

@@ -19,6 +19,7 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.errors.NetworkException;
@@ -76,12 +77,19 @@ public final class ClusterReader {
     /**
      * @param unenforced the brokers' explanations of the values that they do not enforce
      * @param nowMs      the time of the active controller
+     * @param denied     the listed topics that the user may not read, which the view lacks; see {@link AccessCheck} for those that are not listed
+     * @param readOnly   the topics of the view whose settings the user may not change
      */
     public record Snapshot(ClusterView view, List<String> unenforced, Reach reach, Set<TopicPartition> reassigning,
-                           Config clusterDefaults, long nowMs) {
+                           Config clusterDefaults, long nowMs, Set<String> denied, Set<String> readOnly) {
+
+        /** A reading by a user who has all permissions. */
+        public Snapshot(ClusterView view, List<String> unenforced, Reach reach, Set<TopicPartition> reassigning, Config clusterDefaults, long nowMs) {
+            this(view, unenforced, reach, reassigning, clusterDefaults, nowMs, Set.of(), Set.of());
+        }
 
         public Snapshot with(Reach other) {
-            return new Snapshot(view, unenforced, other, reassigning, clusterDefaults, nowMs);
+            return new Snapshot(view, unenforced, other, reassigning, clusterDefaults, nowMs, denied, readOnly);
         }
     }
 
@@ -101,14 +109,15 @@ public final class ClusterReader {
         Map<TopicPartition, PartitionReassignment> moves = admin.listPartitionReassignments().reassignments().get();
         List<String> names = List.copyOf(admin.listTopics(new ListTopicsOptions().listInternal(true)).names().get());
         Map<ConfigResource, KafkaFuture<Config>> requested = requestTopicConfigs(admin, names); // answered while the partitions are read
-        Map<String, TopicDescription> described = present(
-            admin.describeTopics(TopicCollection.ofTopicNames(names), new DescribeTopicsOptions()).topicNameValues());
+        Set<String> denied = new TreeSet<>();
+        Map<String, TopicDescription> described = AccessCheck.permitted(admin.describeTopics(TopicCollection.ofTopicNames(names),
+            new DescribeTopicsOptions().includeAuthorizedOperations(true)).topicNameValues(), denied::add);
         // Behind the partitions: of a broker that dies meanwhile they may say that it is in sync, and this that it is fenced
         SortedMap<Integer, Broker> brokers = new TreeMap<>();
         var nodes = admin.describeCluster(new DescribeClusterOptions().includeFencedBrokers(true)).nodes().get();
         for (Node node : nodes)
             brokers.put(node.id(), new Broker(node.id(), Racks.of(node), node.isFenced()));
-        Map<ConfigResource, Config> configs = present(requested);
+        Map<ConfigResource, Config> configs = AccessCheck.permitted(requested, resource -> denied.add(resource.name()));
         short level = level(features, RackspanVersion.FEATURE_NAME);
         boolean elr = level(features, EligibleLeaderReplicasVersion.FEATURE_NAME) > 0;
         SortedMap<String, Topic> topics = new TreeMap<>();
@@ -133,7 +142,11 @@ public final class ClusterReader {
         awaitFresh(quorum, Stream.concat(Stream.of(gateway), responding).map(Node::id).distinct().toList());
         return new Snapshot(new ClusterView(level, elr, brokers, defaults, topics, voters(quorum, brokers)), unenforced,
             new Reach(ids(own.silent()), ids(own.cutOff())), moves.keySet(), clusterDefaults,
-            now(quorum).orElseThrow());
+            now(quorum).orElseThrow(), denied, topics.keySet().stream().filter(name -> isReadOnly(described.get(name))).collect(Collectors.toSet()));
+    }
+
+    private static boolean isReadOnly(TopicDescription topic) {
+        return topic.authorizedOperations() != null && !topic.authorizedOperations().contains(AclOperation.ALTER_CONFIGS);
     }
 
     private static short level(Map<String, FinalizedVersionRange> features, String name) {

@@ -6,6 +6,7 @@ import org.apache.kafka.common.errors.TimeoutException;
 
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Topic;
+import io.rackspan.tools.racks.common.Access;
 import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.PlannedSettings;
 import io.rackspan.tools.racks.common.RackNames;
@@ -22,6 +23,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** One run of a verb: its connection to the cluster, its parsed options and its output. */
 public record Invocation(Connection connection, Namespace options, Output output) {
@@ -68,11 +70,26 @@ public record Invocation(Connection connection, Namespace options, Output output
         return located(snapshot().view());
     }
 
-    /** Reads the cluster, and tells the output which brokers did not respond. */
+    /**
+     * Reads the cluster, and tells the output which brokers did not respond and which topics may not be read. The view
+     * lacks those topics, so check {@link Output#access} before an irreversible step.
+     */
     public ClusterReader.Snapshot snapshot() throws ExecutionException, InterruptedException {
-        ClusterReader.Snapshot snapshot = QuorumWatch.run(connection::route, new ClusterReader(connection, true)::read);
-        output.reached(snapshot.reach());
-        return snapshot;
+        record Checked(ClusterReader.Snapshot snapshot, Access access) { }
+        List<String> named = Stream.concat(this.<String>list("topic").stream(), this.<String>list("topics").stream())
+            .toList();
+        Checked checked = QuorumWatch.run(connection::route, gateway -> {
+            ClusterReader.Snapshot read = new ClusterReader(connection, true).read(gateway);
+            return new Checked(read, new AccessCheck(admin(), read.view().topics().keySet(), read.denied()).of(named));
+        });
+        output.reached(checked.snapshot.reach());
+        output.restrict(checked.access);
+        return checked.snapshot;
+    }
+
+    /** The values of an option that names topics, without those that the last reading was not allowed to read. */
+    public List<String> readable(String option) {
+        return this.<String>list(option).stream().filter(name -> !output.access().unreadable().contains(name)).toList();
     }
 
     /** Adds the racks given by --controller-racks. */
@@ -101,7 +118,7 @@ public record Invocation(Connection connection, Namespace options, Output output
 
     /** The topics given with --topic, or all topics without that option. */
     public Collection<Topic> selectedTopics(ClusterView view) throws UsageException {
-        List<String> names = list("topic");
+        List<String> names = readable("topic");
         return names.isEmpty() ? view.topics().values() : topics(view, names);
     }
 
@@ -125,6 +142,7 @@ public record Invocation(Connection connection, Namespace options, Output output
             return view;
         }
         selectedTopics(view); // Rejects unknown topics.
-        return PlannedSettings.apply(view, PlannedSettings.parse(settings), options.getList("topic"));
+        List<String> topics = readable("topic");
+        return PlannedSettings.apply(view, PlannedSettings.parse(settings), topics.isEmpty() ? null : topics);
     }
 }

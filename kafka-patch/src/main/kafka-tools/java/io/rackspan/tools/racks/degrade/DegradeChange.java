@@ -7,6 +7,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.AuthorizationException;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
@@ -63,7 +64,9 @@ public record DegradeChange(ClusterView view, List<Topic> topics, Map<String, St
                 } else if (!(e.getCause() instanceof UnknownTopicOrPartitionException)) {
                     answer = answer.and(Verdict.UNKNOWN);
                 }
-                refusals.put(response.getKey().name(), String.valueOf(e.getCause().getMessage()));
+                refusals.put(response.getKey().name(), e.getCause() instanceof AuthorizationException
+                    ? "Authorization failed: this needs ALTER_CONFIGS on the topic."
+                    : String.valueOf(e.getCause().getMessage()));
             }
         }
         List<String> changed = requests.keySet().stream().filter(name -> !refusals.containsKey(name)).toList();

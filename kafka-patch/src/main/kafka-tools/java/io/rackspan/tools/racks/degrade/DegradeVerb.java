@@ -119,7 +119,7 @@ public final class DegradeVerb implements Verb {
         Map<String, String> values = new LinkedHashMap<>();
         Map<String, String> skipped = new LinkedHashMap<>();
         for (Topic topic : request.names.isEmpty() ? DegradeNeed.of(view, view.topics().values()).topics()
-                : Invocation.topics(view, request.names)) {
+                : Invocation.topics(view, call.readable("topics"))) {
             String value = request.valueFor(view, topic);
             if (value == null) {
                 skipped.put(topic.name(), "the given minimums are not below those of the topic");

@@ -52,7 +52,8 @@ public final class RestoreVerb implements Verb {
         Set<String> degraded = view.topics().values().stream().filter(topic -> DegradeVerb.of(topic) != null)
             .map(Topic::name).collect(Collectors.toSet());
         Map<String, String> deletions = new LinkedHashMap<>();
-        Invocation.topics(view, names.isEmpty() ? degraded : names).forEach(topic -> deletions.put(topic.name(), null));
+        Invocation.topics(view, names.isEmpty() ? degraded : call.readable("topics"))
+            .forEach(topic -> deletions.put(topic.name(), null));
         return print(degraded, DegradeChange.apply(call, view, deletions, Map.of()), call.output());
     }
 

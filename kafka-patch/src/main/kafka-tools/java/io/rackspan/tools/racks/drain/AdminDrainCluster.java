@@ -48,6 +48,11 @@ public record AdminDrainCluster(Invocation call) implements Drain.Cluster {
     }
 
     @Override
+    public boolean seesAllTopics() {
+        return call.output().access().isComplete();
+    }
+
+    @Override
     public Reordering reorder(List<Step> steps) throws ExecutionException, InterruptedException {
         Reordering result = new Reordering(new HashSet<>(), new HashMap<>());
         for (List<Step> batch : batches(steps)) {

@@ -34,6 +34,11 @@ public final class Drain {
 
         Set<TopicPartition> reassigning() throws ExecutionException, InterruptedException;
 
+        /** False if the last reading may lack topics because of the user's permissions. */
+        default boolean seesAllTopics() {
+            return true;
+        }
+
         /** Applies the new orders, except to partitions whose replicas have changed since they were read. */
         Reordering reorder(List<Step> steps) throws ExecutionException, InterruptedException;
 
@@ -142,6 +147,7 @@ public final class Drain {
         Set<TopicPartition> unfinished = new HashSet<>(open.stream().map(Step::id).toList());
         if (undo) {
             state.original().entrySet().removeIf(entry -> !unfinished.contains(entry.getKey())
+                && (cluster.seesAllTopics() || view.topics().containsKey(entry.getKey().topic()))
                 && Collections.disjoint(entry.getValue(), state.drained())
                 && (named.isEmpty() || !Collections.disjoint(entry.getValue(), named)));
             state.write(file);

@@ -58,7 +58,7 @@ public final class LedgerVerb implements Verb {
     @Override
     public int run(Invocation call) throws ExecutionException, InterruptedException, UsageException {
         ClusterView view = call.read();
-        List<String> names = call.list("topics");
+        List<String> names = call.readable("topics");
         return run(view, names.isEmpty() ? view.topics().values() : Invocation.topics(view, names), call.output());
     }
 

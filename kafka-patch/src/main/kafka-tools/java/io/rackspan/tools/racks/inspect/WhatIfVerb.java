@@ -96,7 +96,7 @@ public final class WhatIfVerb implements Verb {
             Scenario scenario = scenario(view, topics, loss);
             answer = answer.and(scenario.answer());
             if (output.isJson())
-                documents.add(document(view, scenario, output.confirm(scenario.answer(), loss.brokers()), brief));
+                documents.add(document(view, scenario, output.restricted(output.confirm(scenario.answer(), loss.brokers())), brief));
             else
                 report.add(loss, scenario.answer(), scenario.quorum, scenario.topics);
         }

@@ -3,13 +3,16 @@ package io.rackspan.tools.racks.preflight;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.Verdict;
 import io.rackspan.tools.racks.common.PlannedSettings;
 import io.rackspan.tools.racks.common.Reach;
+import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.common.UsageException;
+import io.rackspan.tools.racks.connect.ClusterReader;
 import io.rackspan.tools.racks.connect.FeatureLevel;
 import io.rackspan.tools.racks.connect.Invocation;
 import io.rackspan.tools.racks.connect.StockSettings;
@@ -126,7 +129,19 @@ public final class PreflightVerb implements Verb {
 
     private static int rollBack(Invocation call) throws ExecutionException, InterruptedException, UsageException {
         Invocation.Reading<StockSettings> reading = () -> stockSettings(call, call.read());
-        StockSettings before = reading.read();
+        ClusterReader.Snapshot snapshot = call.snapshot();
+        if (!call.output().access().isComplete()) {
+            throw new KafkaException("Nothing was removed, because a rollback needs the settings of every topic. "
+                + call.output().access().describe());
+        }
+        StockSettings before = stockSettings(call, call.located(snapshot.view()));
+        List<String> readOnly = before.set().stream().map(Own::resource)
+            .filter(resource -> resource.type() == ConfigResource.Type.TOPIC).map(ConfigResource::name)
+            .filter(snapshot.readOnly()::contains).toList();
+        if (!readOnly.isEmpty()) {
+            throw new KafkaException("Nothing was removed, because this user lacks ALTER_CONFIGS on "
+                + Report.some(readOnly));
+        }
         StockRollback.Outcome outcome =
             new StockRollback(new AdminCluster(call.admin()), EMPTIED_MS, System.err::println).run(before.set());
         boolean isLowered = outcome.reasons().isEmpty();

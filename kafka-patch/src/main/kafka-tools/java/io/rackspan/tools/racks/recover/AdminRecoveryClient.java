@@ -14,7 +14,9 @@ import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.errors.RetriableException;
 
 import io.rackspan.protocol.DescribedPartition;
+import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.UsageException;
+import io.rackspan.tools.racks.connect.AccessCheck;
 import io.rackspan.tools.racks.connect.ClusterReader;
 import io.rackspan.tools.racks.connect.Connection;
 import io.rackspan.tools.racks.connect.GatewaySearch;
@@ -41,16 +43,19 @@ final class AdminRecoveryClient implements RecoveryClient {
     private static final int ELECTIONS_PER_REQUEST = 1_000;
 
     private final Connection connection;
+    private final Output output;
     private final Admin admin;
     private final List<String> topics;
     private final List<Integer> partitions;
+    private boolean isAccessChecked;
 
     /**
      * @param topics     the selected topics; empty for all
      * @param partitions the selected partitions of each topic; empty for all
      */
-    AdminRecoveryClient(Connection connection, List<String> topics, List<Integer> partitions) {
+    AdminRecoveryClient(Connection connection, Output output, List<String> topics, List<Integer> partitions) {
         this.connection = connection;
+        this.output = output;
         this.admin = connection.admin();
         this.topics = topics;
         this.partitions = partitions;
@@ -93,12 +98,17 @@ final class AdminRecoveryClient implements RecoveryClient {
 
     private Collection<String> topicNames() throws ExecutionException, InterruptedException, UsageException {
         Set<String> existing = admin.listTopics(new ListTopicsOptions().listInternal(true)).names().get();
-        for (String topic : topics) {
+        if (!isAccessChecked) {
+            output.restrict(new AccessCheck(admin, existing, Set.of()).of(topics));
+            isAccessChecked = true;
+        }
+        List<String> named = topics.stream().filter(topic -> !output.access().unreadable().contains(topic)).toList();
+        for (String topic : named) {
             if (!existing.contains(topic)) {
                 throw new UsageException("Topic '" + topic + "' does not exist. Omit --topic to check all topics.");
             }
         }
-        return topics.isEmpty() ? existing : Set.copyOf(topics);
+        return topics.isEmpty() ? existing : Set.copyOf(named);
     }
 
     private List<TopicPartitionInfo> selected(TopicDescription topic) throws UsageException {

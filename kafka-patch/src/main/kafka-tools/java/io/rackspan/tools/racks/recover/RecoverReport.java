@@ -35,7 +35,10 @@ final class RecoverReport {
     }
 
     void print() {
-        List<String> head = new ArrayList<>(List.of(verdict()));
+        List<String> head = new ArrayList<>(List.of(output.qualified(verdict())));
+        if (!output.access().isComplete()) {
+            head.add("WARNING: The result is incomplete. " + output.access().describe());
+        }
         addEmptyDiskWarning(head);
         if (snapshot.warning() != null) {
             head.add("WARNING: " + snapshot.warning());

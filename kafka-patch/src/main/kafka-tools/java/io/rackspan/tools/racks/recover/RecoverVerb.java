@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.recover;
 
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.ElectionNotNeededException;
 
@@ -58,7 +59,7 @@ public final class RecoverVerb {
         public int run(Invocation call) throws ExecutionException, InterruptedException, UsageException {
             RecoverOptions options = RecoverOptions.of(call.options());
             RecoveryClient client =
-                new AdminRecoveryClient(call.connection(), options.topics(), options.partitions());
+                new AdminRecoveryClient(call.connection(), call.output(), options.topics(), options.partitions());
             return new RecoverVerb(client, options).run(call.output());
         }
     }
@@ -67,6 +68,10 @@ public final class RecoverVerb {
         Snapshot before = client.read();
         List<ElectionOutcome> outcomes = before.leaderless().stream().map(this::plan).toList();
         if (options.changesCluster()) {
+            if (options.topics().isEmpty() && !output.access().isComplete()) {
+                throw new KafkaException("No leader was elected. " + output.access().describe()
+                    + " Or name the topics with --topic");
+            }
             outcomes = elect(outcomes);
         }
         Verdict answer = Verdict.of(outcomes.stream().allMatch(ElectionOutcome::hasLeader));

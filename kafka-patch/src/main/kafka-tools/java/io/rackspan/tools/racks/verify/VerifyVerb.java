@@ -17,6 +17,7 @@ import org.apache.kafka.common.utils.Time;
 
 import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.common.UsageException;
+import io.rackspan.tools.racks.connect.AccessCheck;
 import io.rackspan.tools.racks.connect.ClientSettings;
 import io.rackspan.tools.racks.connect.ClusterReader;
 import io.rackspan.tools.racks.connect.Invocation;
@@ -31,10 +32,11 @@ import net.sourceforge.argparse4j.inf.ArgumentParser;
 
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 
 /** verify: compares the replicas of running partitions. It needs no controller, and tolerates silent brokers. */
@@ -101,25 +103,28 @@ public final class VerifyVerb implements Verb {
     private static List<Target> targets(Admin admin, Invocation call, Map<Integer, Node> brokers)
             throws ExecutionException, InterruptedException, UsageException {
         List<String> named = call.list("topic");
-        var visible = admin.listTopics(new ListTopicsOptions().listInternal(true)).names().get();
-        for (String name : named) {
-            if (!visible.contains(name)) {
-                throw new UsageException("Topic '" + name + "' does not exist, or DESCRIBE on it is denied.");
-            }
-        }
-        List<String> names = List.copyOf(new TreeSet<>(named.isEmpty() ? visible : named));
+        List<String> names = admin.listTopics(new ListTopicsOptions().listInternal(true)).names().get().stream()
+            .filter(name -> named.isEmpty() || named.contains(name)).sorted().toList();
+        Set<String> denied = new HashSet<>();
         List<Target> targets = new ArrayList<>();
         for (int from = 0; from < names.size(); from += TOPICS_PER_REQUEST) {
             List<String> some = names.subList(from, Math.min(names.size(), from + TOPICS_PER_REQUEST));
-            var configs = ClusterReader.present(
-                admin.describeConfigs(some.stream().map(VerifyVerb::resource).toList()).values());
-            var topics = new TreeMap<>(ClusterReader.present(admin.describeTopics(some).topicNameValues()));
+            var configs = AccessCheck.permitted(
+                admin.describeConfigs(some.stream().map(VerifyVerb::resource).toList()).values(),
+                resource -> denied.add(resource.name()));
+            var topics = new TreeMap<>(AccessCheck.permitted(admin.describeTopics(some).topicNameValues(), denied::add));
             for (TopicDescription topic : topics.values()) {
                 topic.partitions().stream().flatMap(partition -> partition.replicas().stream())
                     .filter(node -> !node.isEmpty()).forEach(node -> brokers.put(node.id(), node));
                 if (configs.containsKey(resource(topic.name()))) {
                     targets.addAll(targets(topic, configs.get(resource(topic.name())), call));
                 }
+            }
+        }
+        call.output().restrict(new AccessCheck(admin, Set.copyOf(names), denied).of(named));
+        for (String name : call.readable("topic")) {
+            if (!names.contains(name)) {
+                throw new UsageException("Topic '" + name + "' does not exist.");
             }
         }
         return targets;
