@@ -112,7 +112,8 @@ public final class VerifyVerb implements Verb {
             var configs = AccessCheck.permitted(
                 admin.describeConfigs(some.stream().map(VerifyVerb::resource).toList()).values(),
                 resource -> denied.add(resource.name()));
-            var topics = new TreeMap<>(AccessCheck.permitted(admin.describeTopics(some).topicNameValues(), denied::add));
+            var topics =
+                new TreeMap<>(AccessCheck.permitted(admin.describeTopics(some).topicNameValues(), denied::add));
             for (TopicDescription topic : topics.values()) {
                 topic.partitions().stream().flatMap(partition -> partition.replicas().stream())
                     .filter(node -> !node.isEmpty()).forEach(node -> brokers.put(node.id(), node));
