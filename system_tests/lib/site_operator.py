@@ -6,19 +6,25 @@ import json
 import re
 import shlex
 import time
+from dataclasses import replace
 from signal import SIGKILL
 from typing import Any
 
+from harness.cluster.security import client_file
+from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.hosts.host import Output, Process, ProcessState
+from harness.recording.metrics import scrape
 from system_tests.lib.outages import SECONDS
 
 SCRIPT = "kafka-racks.sh"
 PAGE = project_root() / "docs" / "operations" / "two-sites.md"
 # Brokers 1 and 2 are in site a, and brokers 3 and 4 in site b. Each leads one partition.
 ASSIGNMENT = [[1, 3, 2, 4], [2, 4, 1, 3], [3, 1, 4, 2], [4, 2, 3, 1]]
+_METRICS_PORT = 7072
+_METRICS_PREFIX = "kafka_tools_Autopilot_"
 
 
 class Operator:
@@ -67,16 +73,36 @@ class Operator:
         self._node.host.write(self.path("policy.yaml"), text)
         return self.path("policy.yaml")
 
-    def start_autopilot(self) -> None:
-        """Starts the autopilot unless it has been started."""
+    def start_autopilot(self, user: str = "", *, exports_metrics: bool = False) -> None:
+        """Starts the autopilot unless it has been started, as one of the spec's users if one is named."""
         if self._autopilot is None:
-            options = ["--policy", self.path("policy.yaml"), "-o", "json", "--bootstrap-server", self._kafka.bootstrap]
+            cluster, distribution = self._kafka.kafka, self._node.distribution
+            options = ["--policy", self.path("policy.yaml"), "-o", "json", "--bootstrap-server"]
+            if user:
+                options += [cluster.plan.secure_bootstrap, "--command-config", str(client_file(cluster.folder, user))]
+            else:
+                options.append(self._kafka.bootstrap)
+            listener = f"{self._node.node.address}:{_METRICS_PORT}"
+            agent = f"-javaagent:{distribution.metrics_agent}={listener}:{distribution.metrics_rules}"
             self._autopilot = self._node.host.start(
-                [self._node.distribution.script(SCRIPT), "autopilot", *options],
+                [distribution.script(SCRIPT), "autopilot", *options],
                 pid_file=self.path("autopilot.pid"),
                 output=self.path("autopilot.out"),
-                env=self._node.tool_environment(),
+                env=self._node.tool_environment() | ({"KAFKA_OPTS": agent} if exports_metrics else {}),
             )
+
+    def wait_metrics(self, **wanted: int) -> None:
+        """Waits until these metrics of the autopilot have these values. Raises WaitTimeout."""
+
+        def probe() -> bool | Pending:
+            try:
+                samples = scrape(replace(self._node.node, metrics_port=_METRICS_PORT))
+            except RackspanError as e:
+                return Pending(str(e))
+            found = {s.name.removeprefix(_METRICS_PREFIX): s.value for s in samples if _METRICS_PREFIX in s.name}
+            return wanted.items() <= found.items() or Pending(str(found))
+
+        wait_for(f"the autopilot to report {wanted}", probe, SECONDS, every=1)
 
     def kill_autopilot(self) -> None:
         """Kills the autopilot, which must not have exited by itself."""

@@ -1,5 +1,7 @@
 """Two sites get through a series of failures under load, with an autopilot in each and no operator.
 
+The autopilots have only the documented ACLs. A consumer group and an exactly-once job read the selected topic.
+
 `--global cycles=20` of harness.ducktape_support.session sets the number of failures.
 """
 
@@ -8,6 +10,7 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
+from functools import partial
 from itertools import cycle, islice
 from typing import Any
 
@@ -15,12 +18,15 @@ from harness.admin.topics import MIN_RACKS
 from harness.cluster.cluster_view import View, view
 from harness.common.errors import RackspanError
 from harness.common.wait import wait_for
+from harness.ducktape_support.consume_service import ConsumeService
+from harness.ducktape_support.copy_service import CopyService
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.steered_service import Row
 from harness.faults.network import cut
 from harness.faults.process import nodes_down
+from harness.load.command import Consume, Copy
 from harness.recording.degrades import ledger_ranges
-from system_tests.lib import outages
+from system_tests.lib import outages, permissions
 from system_tests.lib.base import RackTest
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import SECONDS, TWO_RACKS
@@ -28,12 +34,18 @@ from system_tests.lib.site_operator import ASSIGNMENT, Operator, wait_leaders
 from system_tests.lib.writers import Writers
 from system_tests.upgrade.rolling_test import RESTARTS
 
-SELECTED, STRICT, OFFSETS = "orders", "payments", "__consumer_offsets"
+SELECTED, COPIES, STRICT = "orders", "order-copies", "payments"
+OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
+USER = "autopilot"
 POLICY = """
 degrade: [{topics: ['ord.*'], after: 4s, restoreAfter: 3s, lease: 15s, site: a}]
 leaders: [{topics: ['ord.*'], racks: [b, a], returnAfter: 2s}]
 """
 SETTINGS = {"replica.lag.time.max.ms": 6000, "offsets.topic.num.partitions": 1}
+SETTINGS |= {"transaction.state.log.num.partitions": 1}
+# The job cannot recover from a timeout or an expired transaction.
+JOB = {"request.timeout.ms": "5000", "retry.backoff.ms": "500", "metadata.recovery.strategy": "none"}
+JOB |= dict.fromkeys(("max.block.ms", "delivery.timeout.ms", "transaction.timeout.ms"), "600000")
 # The third controller is active during "cut". The other cuts find the controller that the last election chose.
 FAILURES = ("killed autopilot", "dead b", "cut", "dead a", "cut b to a", "cut a to b", "dead third controller")
 DEFAULT_CYCLES = 1
@@ -47,16 +59,23 @@ class Drill(RackTest):
     def test_failures_need_no_operator(self) -> list[dict[str, Any]]:
         """Returns, for each failure, the seconds from the first rejection until every partition acknowledged again."""
         cycles = int(self.test_context.globals.get("cycles", DEFAULT_CYCLES))
-        spec = self.spec("a:2,b:2,w:0", controllers=3, backend="netns", profile="kafka-defaults", settings=SETTINGS)
+        spec = self.spec(
+            "a:2,b:2,w:0", controllers=3, backend="netns", profile="kafka-defaults", settings=SETTINGS, users=[USER]
+        )
         with self.racks(spec, [*outages.ALLOWED, *RESTARTS], shared=False) as kafka, ExitStack() as stack:
             self.kafka, self.writers = kafka, Writers(self, kafka, {"request.timeout.ms": "2000"}, RATE)
             self.sites = {site: Operator(kafka, f"{site}1") for site in "ab"}
+            permissions.create(kafka, permissions.documented(USER, "autopilot"))
+            # Each site has one of the coordinators.
             self.topics(kafka).create(OFFSETS, ASSIGNMENT[:1], cleanup_policy="compact", **TWO_RACKS)
+            self.topics(kafka).create(TRANSACTIONS, ASSIGNMENT[2:3], cleanup_policy="compact", **TWO_RACKS)
+            self.topics(kafka).create(COPIES, ASSIGNMENT[:2], **TWO_RACKS)
             for topic in (SELECTED, STRICT):
                 self.writers.add(topic, ASSIGNMENT, "all", **TWO_RACKS)
             for site in self.sites.values():
                 site.write_policy(POLICY)
                 stack.callback(site.kill_autopilot)
+            self.start_applications()
             self.wait_normal()
             results = []
             for failure in islice(cycle(FAILURES), cycles):
@@ -65,7 +84,32 @@ class Drill(RackTest):
             logged = [entry for site in self.sites.values() for entry in site.decisions("degrade")]
             assert STRICT not in {topic for entry in logged for topic in entry["subjects"]}, logged
             self.writers.finish()
+            self.finish_applications()
         return results
+
+    def start_applications(self) -> None:
+        """Starts the job and the consumer."""
+        distribution, bootstrap = self.kafka.kafka.distribution, self.kafka.bootstrap
+        copy = Copy("job", bootstrap, SELECTED, COPIES, properties=JOB)
+        self.job = CopyService(self.test_context, distribution, copy, self.run)
+        self.job.start()
+        consume = Consume("readers", bootstrap, SELECTED, {"request.timeout.ms": "5000"})
+        self.reader = ConsumeService(self.test_context, distribution, consume, self.run)
+        self.reader.start()
+
+    def wait_applications(self) -> None:
+        """Waits until each application has made a commit that began after this call."""
+        for name, service in (("the job", self.job), ("the group", self.reader)):
+            service.wait_totals(f"{name} to commit", partial(has_commits, service.last["commits"] + 3), SECONDS)
+
+    def finish_applications(self) -> None:
+        """Checks that the group has read every record, and that the job has copied each of them once."""
+        source = sorted(row["seq"] for row in self.read(self.kafka, SELECTED))
+        self.reader.wait_totals("the group to read all", lambda totals: totals["consumed"] >= len(source), SECONDS)
+        self.reader.stop()
+        self.job.finish()
+        copies = sorted(row["seq"] for row in self.read(self.kafka, COPIES, committed=True))
+        assert copies == source, f"{len(copies)} copies of {len(source)} records"
 
     def survive(self, failure: str) -> dict[str, Any]:
         """One failure, and the return to the normal state."""
@@ -87,8 +131,7 @@ class Drill(RackTest):
                 result["leaders"] = sorted(
                     {p.leader for seen in views(self.kafka) for p in seen.partitions if p.topic == SELECTED}
                 )
-                if failure.startswith("dead"):
-                    self.wait_min_racks(OFFSETS, 1)
+                self.wait_applications()
                 if failure == "killed autopilot":
                     self.restart_autopilots()
                 alone = self.writers.records(SELECTED, began_ns).ok
@@ -133,19 +176,20 @@ class Drill(RackTest):
             site.kill_autopilot()
         before = renewals()
         for site in self.sites.values():
-            site.start_autopilot()
+            site.start_autopilot(USER)
         wait_for("a renewal", lambda: renewals() > before, SECONDS)
         self.writers.wait_writable(SELECTED)
 
     def wait_normal(self) -> None:
         """Waits until the guarantee and the leaders are back."""
         for site in self.sites.values():
-            site.start_autopilot()
+            site.start_autopilot(USER)
         self.kafka.kafka.wait_healthy(SECONDS)
-        for topic in (SELECTED, OFFSETS):
+        for topic in (SELECTED, COPIES, OFFSETS, TRANSACTIONS):
             self.wait_min_racks(topic, 2)
         wait_leaders(self.kafka, SELECTED, [3, 3, 4, 4])
         self.writers.wait_writable()
+        self.wait_applications()
 
     def wait_min_racks(self, topic: str, racks: int) -> None:
         """Waits until this minimum is in force."""
@@ -155,10 +199,15 @@ class Drill(RackTest):
     def expect_in_ledger(self, records: list[Row]) -> None:
         """The ledger is settled, and covers these records."""
         document = self.sites["a"].wait(0, "ranges", "ledger", "-o", "json")
-        ranges = [each for each in ledger_ranges(document) if each["topic"] != OFFSETS]
+        ranges = [each for each in ledger_ranges(document) if each["topic"] not in (COPIES, OFFSETS, TRANSACTIONS)]
         assert {each["topic"] for each in ranges} == {SELECTED}, ranges
         covered = {(each["partition"], offset) for each in ranges for offset in range(each["from"], each["to"])}
         assert {(r["partition"], r["offset"]) for r in records} <= covered, ranges
+
+
+def has_commits(count: int, totals: Row) -> bool:
+    """Checks whether an application has made this many commits."""
+    return bool(totals["commits"] >= count)
 
 
 def views(kafka: KafkaRacks) -> Iterator[View]:

@@ -4,29 +4,15 @@ from __future__ import annotations
 
 import re
 
-from confluent_kafka.admin import (  # type: ignore[attr-defined]  # exported without saying so
-    AclBinding,
-    AclOperation,
-    AclPermissionType,
-    AdminClient,
-    ResourcePatternType,
-    ResourceType,
-)
-
 from harness.admin.topics import MIN_RACKS
 from harness.common.wait import wait_for
-from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.process import nodes_down
+from system_tests.lib import permissions
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.outages import SECONDS, TWO_SITES
 from system_tests.lib.site_operator import PAGE, SCRIPT, Operator, wait_leaders
 
 USER, TOPIC = "autopilot", "orders"
-READ = (AclOperation.DESCRIBE, AclOperation.DESCRIBE_CONFIGS)
-PERMISSIONS = {
-    (ResourceType.BROKER, "kafka-cluster"): (*READ, AclOperation.ALTER),
-    (ResourceType.TOPIC, TOPIC): (*READ, AclOperation.ALTER_CONFIGS),
-}
 
 
 class Policy(RackTest):
@@ -36,12 +22,13 @@ class Policy(RackTest):
         """The autopilot moves leaders to site a, except while an operator has drained it."""
         spec = self.spec("a:1,b:1", users=[USER], settings={**PATIENT, "broker.early.fencing.enable": False})
         with self.racks(spec, shared=False) as kafka:
-            allow(kafka)
+            permissions.create(kafka, permissions.documented(USER, "autopilot", [TOPIC]))
             a, topics = Operator(kafka, "a1"), self.topics(kafka)
             topics.create(TOPIC, [[1, 2], [2, 1]], **TWO_SITES)
             (text,) = re.findall(r"```yaml\n(.*?)```", PAGE.read_text(), re.S)
             a.write_policy(text)
-            assert "move orders-1" in a.expect(0, *a.documented("autopilot"))
+            preview = a.expect(0, *a.documented("autopilot"))
+            assert "move orders-1" in preview and "select orders: by degrade rule 1" in preview, preview
             wait_leaders(kafka, TOPIC, [1, 2])
             policy = self.folder / "policy.yaml"
             policy.write_text(re.sub("30s|5m", "2s", text))
@@ -66,15 +53,3 @@ class Policy(RackTest):
             kafka.wait_in_sync(TOPIC, seconds=SECONDS)
             wait_for("the autopilot to restore", lambda: "restore orders" in once(), SECONDS)
             wait_for("the restore", lambda: topics.own(TOPIC, MIN_RACKS) == "2", SECONDS)
-
-
-def allow(kafka: KafkaRacks) -> None:
-    """Gives the user its permissions."""
-    rules = [
-        AclBinding(*resource, ResourcePatternType.LITERAL, f"User:{USER}", "*", operation, AclPermissionType.ALLOW)
-        for resource, operations in PERMISSIONS.items()
-        for operation in operations
-    ]
-    client = AdminClient({"bootstrap.servers": kafka.bootstrap})
-    for done in client.create_acls(rules).values():
-        done.result(SECONDS)

@@ -463,3 +463,67 @@ tests:
         exp_samples:
           - labels: 'job_acks:kafka_produce_requests:rate1m{job="kafka", acks="all"}'
             value: 4
+  - name: one of two autopilots stops, is replaced under another name, and then both stop
+    interval: 1m
+    input_series:
+      - series: 'kafka_tools_Autopilot_Active{job="pilots", node="a"}'
+        values: '1x24 stale'
+      - series: 'kafka_tools_Autopilot_Active{job="pilots", node="b"}'
+        values: '1x4 stale'
+      - series: 'kafka_tools_Autopilot_Active{job="pilots", node="b2"}'
+        values: '_x15 1x9 stale'
+    alert_rule_test:
+      - eval_time: 8m
+        alertname: RackspanAutopilotMissing
+        exp_alerts: []
+      - eval_time: 12m
+        alertname: RackspanAutopilotMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pilots}
+            exp_annotations:
+              summary: An autopilot is not running
+              description: 1 autopilot(s) are missing. Without one in the surviving site, writes stay rejected in an outage.
+              runbook_url: docs/operations/alerts.md#rackspanautopilotmissing
+      - eval_time: 23m
+        alertname: RackspanAutopilotMissing
+        exp_alerts: []
+      - eval_time: 35m
+        alertname: RackspanAutopilotMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: pilots}
+            exp_annotations:
+              summary: An autopilot is not running
+              description: 2 autopilot(s) are missing. Without one in the surviving site, writes stay rejected in an outage.
+              runbook_url: docs/operations/alerts.md#rackspanautopilotmissing
+  - name: an autopilot fails briefly, then hangs, and its moves are undone once and then repeatedly
+    interval: 1m
+    input_series:
+      - series: 'kafka_tools_Autopilot_FailureCount{job="kafka-autopilot", node="a"}'
+        values: '0 1 0x10'
+      - series: 'kafka_tools_Autopilot_LastPassAgeMs{job="kafka-autopilot", node="a"}'
+        values: '500x4 61000+60000x7'
+      - series: 'kafka_tools_Autopilot_BackedOffCount{job="kafka-autopilot", node="a"}'
+        values: '0 4 0 0 0 4x7'
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: RackspanAutopilotFailing
+        exp_alerts: []
+      - eval_time: 4m
+        alertname: RackspanAutopilotBacksOff
+        exp_alerts: []
+      - eval_time: 9m
+        alertname: RackspanAutopilotFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka-autopilot, node: a}
+            exp_annotations:
+              summary: An autopilot cannot apply its policy
+              description: The autopilot on a cannot read the cluster, lacks a permission, or has changes rejected. Read the lines with the action failed in its log.
+              runbook_url: docs/operations/alerts.md#rackspanautopilotfailing
+      - eval_time: 9m
+        alertname: RackspanAutopilotBacksOff
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka-autopilot, node: a}
+            exp_annotations:
+              summary: The changes of an autopilot are undone repeatedly
+              description: The autopilot on a has paused its changes of 4 topic(s) or partition(s). Look for a balancer, or for an autopilot with another policy.
+              runbook_url: docs/operations/alerts.md#rackspanautopilotbacksoff

@@ -15,6 +15,7 @@ includeObjectNames:
   - "kafka.network:type=RequestMetrics,name=RequestsPerSec,request=Produce,*"
   - "kafka.server:type=raft-metrics"
   - "kafka.server:type=MetadataLoader,name=FinalizedLevel,*"
+  - "kafka.tools:type=Autopilot,*"
   - "java.lang:type=Memory"
   - "kafka.server:type=KafkaServer,name=BrokerState"
   - "kafka.log:type=LogManager,name=OfflineLogDirectoryCount"
@@ -93,6 +94,12 @@ rules:
   - pattern: kafka.server<type=raft-metrics><>(current-leader|current-epoch|high-watermark|log-end-offset)
     name: kafka_server_raft_$1
     type: GAUGE
+  - pattern: kafka.tools<type=Autopilot, name=(\w+)><>Value
+    name: kafka_tools_Autopilot_$1
+    type: GAUGE
+  - pattern: kafka.tools<type=Autopilot, name=(\w+)PerSec><>Count
+    name: kafka_tools_Autopilot_$1_total
+    type: COUNTER
   - pattern: java.lang<type=Memory><HeapMemoryUsage>used
     name: jvm_heap_used_bytes
     type: GAUGE

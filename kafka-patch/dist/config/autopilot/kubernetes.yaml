@@ -25,7 +25,10 @@ spec:
         - name: autopilot
           image: rackspan:4.3.1-4
           args: [kafka-racks.sh, autopilot, --policy, /etc/autopilot/policy.yaml, --bootstrap-server, "kafka-brokers:9092"]
-          env: [{name: LOG_DIR, value: /tmp}]
+          env:
+            - {name: LOG_DIR, value: /tmp}
+            - {name: KAFKA_OPTS, value: "-javaagent:/opt/kafka/libs/jmx_prometheus_javaagent-1.0.1.jar=7072:/opt/kafka/config/jmx-exporter.yml"}
+          ports: [{name: metrics, containerPort: 7072}]
           resources: {requests: {cpu: 100m, memory: 512Mi}, limits: {memory: 512Mi}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           volumeMounts:

@@ -263,3 +263,38 @@ groups:
             Followers keep restarting their fetch streams from broker {{ $labels.node }}, which delays writes. Look for
             broken connections in their logs.
           runbook_url: docs/operations/alerts.md#rackspanfetchstreamsrestart
+      # Autopilots are counted, because a pod that is replaced gets a new name.
+      - alert: RackspanAutopilotMissing
+        expr: |
+          max_over_time(sum by (job, cluster, namespace) (kafka_tools_Autopilot_Active)[24h:1m]) - (
+            sum by (job, cluster, namespace) (kafka_tools_Autopilot_Active)
+            or 0 * max_over_time(sum by (job, cluster, namespace) (kafka_tools_Autopilot_Active)[24h:1m])
+          ) > 0
+          or count by (job, cluster, namespace) (up{job="kafka-autopilot"} == 0)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: An autopilot is not running
+          description: >-
+            {{ $value }} autopilot(s) are missing. Without one in the surviving site, writes stay rejected in an outage.
+          runbook_url: docs/operations/alerts.md#rackspanautopilotmissing
+      - alert: RackspanAutopilotFailing
+        expr: kafka_tools_Autopilot_FailureCount > 0 or kafka_tools_Autopilot_LastPassAgeMs > 60000
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: An autopilot cannot apply its policy
+          description: >-
+            The autopilot on {{ $labels.node }} cannot read the cluster, lacks a permission, or has changes rejected.
+            Read the lines with the action failed in its log.
+          runbook_url: docs/operations/alerts.md#rackspanautopilotfailing
+      - alert: RackspanAutopilotBacksOff
+        expr: kafka_tools_Autopilot_BackedOffCount > 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: The changes of an autopilot are undone repeatedly
+          description: >-
+            The autopilot on {{ $labels.node }} has paused its changes of {{ $value }} topic(s) or partition(s). Look
+            for a balancer, or for an autopilot with another policy.
+          runbook_url: docs/operations/alerts.md#rackspanautopilotbacksoff

@@ -1,125 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.autopilot;
 
-import org.apache.kafka.clients.admin.Config;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.TopicPartition;
 
 import io.rackspan.common.Degrade;
 import io.rackspan.prediction.ClusterView.Partition;
-import io.rackspan.prediction.ClusterView.Topic;
-import io.rackspan.prediction.ClusterView.Voter;
-import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.Reach;
 import io.rackspan.tools.racks.common.UsageException;
-import io.rackspan.tools.racks.common.Views;
-import io.rackspan.tools.racks.connect.ClusterReader;
-import io.rackspan.tools.racks.drain.FakeDrainCluster;
 
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Passes at each second of a simulated clock. Brokers 1 and 2 are in rack a, 3 and 4 in rack b. */
-final class AutopilotTest {
-
-    private static final String DEGRADE =
-        "degrade: [{topics: ['orders.*'], after: 10s, restoreAfter: 30s, lease: 15s, site: a}]\n";
-    private static final String LEADERS = "leaders: [{topics: ['.*'], racks: [b, a], returnAfter: 20s}]\n";
-    private static final String OFFSETS = "__consumer_offsets";
-    private static final List<Integer> ALL = List.of(1, 3, 2, 4);
-    private static final List<Integer> LED_IN_B = List.of(3, 1, 4, 2);
-    private static final Reach B_IS_CUT_OFF = new Reach(List.of(3, 4), List.of(3, 4));
-
-    @TempDir
-    Path folder;
-
-    private final FakeDrainCluster cluster = new FakeDrainCluster();
-    private final Map<String, Degrade> degrades = new TreeMap<>();
-    private final List<String> changes = new ArrayList<>();
-    private final Map<Autopilot, DecisionLog> running = new LinkedHashMap<>();
-    private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
-    private String racks = "aabb";
-    private Reach reach = Reach.ALL;
-    private long nowMs;
-
-    private Policy policy(String text) throws Exception {
-        return PolicyFile.read(Files.writeString(folder.resolve("policy.yaml"), text).toString());
-    }
-
-    private void start(String policy, boolean dryRun) throws Exception {
-        DecisionLog log = new DecisionLog(new Output(new PrintStream(printed, true, UTF_8), false), dryRun);
-        running.put(new Autopilot(policy(policy), cluster, decisions -> {
-            for (DegradePlan.Decision each : decisions) {
-                degrades.compute(each.topic().name(), (name, old) -> each.value() == null ? null : now(each.value()));
-                if (each.action() != DegradePlan.Action.RENEW) {
-                    changes.add(each.action() + " " + each.topic().name());
-                }
-            }
-            return Map.of();
-        }, log, dryRun), log);
-    }
-
-    private Degrade now(String request) {
-        return Degrade.requested(request, "2", Instant.ofEpochMilli(nowMs), "User:x");
-    }
-
-    private ClusterReader.Snapshot snapshot() {
-        Topic[] topics = cluster.partitions.keySet().stream().map(name -> {
-            Map<String, String> own = new HashMap<>(Map.of(Views.MIN_REPLICAS, "2", Views.MIN_RACKS, "2"));
-            if (degrades.containsKey(name)) {
-                own.putAll(Map.of(Views.MIN_RACKS, "1", Degrade.NAME, degrades.get(name).toString()));
-            }
-            return Views.topic(name, own, cluster.partitions.get(name));
-        }).toArray(Topic[]::new);
-        Config defaults =
-            new Config(cluster.marked.stream().map(id -> new ConfigEntry("rackspan.drained." + id, null)).toList());
-        return new ClusterReader.Snapshot(Views.of(3, true, racks, List.of(new Voter(9, "w", true)), topics), List.of(),
-            reach, cluster.reassigning, defaults, nowMs);
-    }
-
-    private void run(int seconds) throws Exception {
-        for (int second = 0; second < seconds; second++, nowMs += 1000) {
-            degrades.values().removeIf(degrade -> degrade.until().toEpochMilli() <= nowMs);
-            for (var each : running.entrySet()) {
-                each.getKey().pass(snapshot(), nowMs);
-                each.getValue().endPass();
-            }
-        }
-    }
-
-    /** The first broker leads the partitions whose leader is not among these. */
-    private void inSync(Integer... isr) {
-        cluster.partitions.replaceAll((name, old) -> new Partition(0,
-            List.of(isr).contains(old.leader()) ? old.leader() : isr[0], old.replicas(), List.of(isr), List.of(),
-            List.of()));
-    }
-
-    private Map<Integer, Long> leaders() {
-        return cluster.partitions.values().stream()
-            .collect(Collectors.groupingBy(Partition::leader, Collectors.counting()));
-    }
+/** The degrade rules and the leader rules of a policy. */
+final class AutopilotTest extends AutopilotFixture {
 
     @Test
     void twoAutopilotsDegradeOnceAndRestoreOnceWhileTheLinkFlaps() throws Exception {
@@ -264,7 +167,7 @@ final class AutopilotTest {
         run(30);
         assertEquals(List.of(), changes);
         for (String decision : List.of("degrade orders:", "move other-0:")) {
-            assertEquals(1, printed.toString(UTF_8).lines().filter(line -> line.contains(decision)).count());
+            assertEquals(1, lines(decision).size());
         }
     }
 

@@ -51,7 +51,7 @@ final class LeaderPlanTest {
         SortedMap<String, LeaderPlan.Goal> goals = new TreeMap<>();
         IntStream.range(0, TOPICS).forEach(i -> goals.put("t" + i, new LeaderPlan.Goal(List.of("b", "a"), 1, false)));
         ClusterView view = Views.of("aaabbb", goals.keySet().stream().map(this::topic).toArray(Topic[]::new));
-        return new LeaderPlan().steps(view, goals, Set.of(), Set.of(), 0);
+        return new LeaderPlan().steps(view, goals, Set.of(), Set.of(), Set.of(), 0);
     }
 
     @Test

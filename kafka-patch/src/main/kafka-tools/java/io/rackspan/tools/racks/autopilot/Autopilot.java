@@ -8,6 +8,7 @@ import io.rackspan.prediction.ClusterView;
 import io.rackspan.tools.racks.autopilot.DegradePlan.Action;
 import io.rackspan.tools.racks.autopilot.DegradePlan.Decision;
 import io.rackspan.tools.racks.autopilot.LeaderPlan.Goal;
+import io.rackspan.tools.racks.autopilot.PermissionWatch.Granted;
 import io.rackspan.tools.racks.common.Outage;
 import io.rackspan.tools.racks.connect.ClusterReader;
 import io.rackspan.tools.racks.connect.Failures;
@@ -36,6 +37,9 @@ import java.util.stream.Stream;
  */
 final class Autopilot {
 
+    static final String NEEDS_ALTER = "moving leaders needs ALTER on the cluster";
+    static final String NEEDS_ALTER_CONFIGS = "a degrade needs ALTER_CONFIGS on the topic";
+
     /** Keeps a pass short, so that moving many leaders does not delay a degrade or a renewal. */
     private static final int MOVES_PER_PASS = 1_000;
 
@@ -47,6 +51,8 @@ final class Autopilot {
         Map<String, String> apply(List<Decision> decisions) throws ExecutionException, InterruptedException;
     }
 
+    private record Retry(long atMs, String reason) { }
+
     private final Policy policy;
     private final Drain.Cluster cluster;
     private final Degrader degrader;
@@ -54,7 +60,10 @@ final class Autopilot {
     private final boolean dryRun;
     private final DegradePlan degrades;
     private final LeaderPlan leaders = new LeaderPlan();
-    private final Map<TopicPartition, Long> retryAtMs = new HashMap<>();
+    private final MoveHistory history = new MoveHistory();
+    private final Map<TopicPartition, Retry> retries = new HashMap<>();
+    private final Coverage coverage;
+    private final AutopilotMetrics metrics;
     private boolean hasFailed;
 
     Autopilot(Policy policy, Drain.Cluster cluster, Degrader degrader, DecisionLog log, boolean dryRun) {
@@ -64,9 +73,12 @@ final class Autopilot {
         this.log = log;
         this.dryRun = dryRun;
         this.degrades = new DegradePlan(policy);
+        // The user of a dry run needs no permission to change anything.
+        this.coverage = new Coverage(policy, log, dryRun ? (topic, why) -> log.add("skip", topic, why) : this::failed);
+        this.metrics = new AutopilotMetrics(log, dryRun);
     }
 
-    /** True if a change has ever failed. */
+    /** True if a change has ever failed, or a permission was missing. */
     boolean hasFailed() {
         return hasFailed;
     }
@@ -74,29 +86,61 @@ final class Autopilot {
     /** See {@link DegradePlan#forget}. */
     void forget() {
         degrades.forget();
+        history.clear();
     }
 
     /** Returns true if work is left for a later pass. */
-    boolean pass(ClusterReader.Snapshot snapshot, long nowMs) throws ExecutionException, InterruptedException {
+    boolean pass(ClusterReader.Snapshot snapshot, Granted granted, long nowMs)
+            throws ExecutionException, InterruptedException {
         ClusterView view = snapshot.view();
-        policy.unused(view.topics().keySet())
-            .forEach(pattern -> log.add("skip", "", "no topic matches the pattern '" + pattern + "'"));
+        coverage.report(snapshot, granted);
         DegradePlan.Result plan = degrades.decide(view, snapshot.reach(), nowMs, snapshot.nowMs());
-        Map<Boolean, List<Step>> steps = steps(snapshot, plan, nowMs).stream()
+        SortedMap<String, Goal> goals = goals(snapshot, plan.sites());
+        history.review(view, goals, DrainMarks.in(snapshot.clusterDefaults()), nowMs);
+        Map<Boolean, List<Step>> steps = steps(snapshot, plan, goals, nowMs).stream()
             .collect(Collectors.partitioningBy(step -> plan.sites().containsKey(step.id().topic())));
         move(view, steps.get(true), "continues while the link is cut");
         change(plan.decisions());
-        retryAtMs.values().removeIf(atMs -> atMs <= nowMs);
-        List<Step> due = steps.get(false).stream().filter(step -> !retryAtMs.containsKey(step.id())).toList();
-        List<Step> now = dryRun ? due : due.stream().limit(MOVES_PER_PASS).toList();
-        move(view, now, "is the policy's first rack with a replica in sync, and its brokers share the leaders")
-            .forEach(id -> retryAtMs.put(id, nowMs + RETRY_MS));
-        return now.size() < due.size() && now.stream().anyMatch(step -> !retryAtMs.containsKey(step.id()))
-            || plan.decisions().stream().anyMatch(decision -> decision.action() == Action.WAIT);
+        boolean hasMoreMoves = followLeaderRules(view, steps.get(false), goals, nowMs);
+        metrics.passed(view);
+        return hasMoreMoves || plan.decisions().stream().anyMatch(decision -> decision.action() == Action.WAIT);
     }
 
-    private List<Step> steps(ClusterReader.Snapshot snapshot, DegradePlan.Result plan, long nowMs) {
-        Map<String, String> sites = plan.sites();
+    /** Returns true if some moves are left for the next pass. */
+    private boolean followLeaderRules(ClusterView view, List<Step> steps, Map<String, Goal> goals, long nowMs)
+            throws InterruptedException {
+        retries.values().removeIf(retry -> retry.atMs <= nowMs);
+        List<Step> due = steps.stream().filter(step -> isDue(step, nowMs)).toList();
+        List<Step> now = dryRun ? due : due.stream().limit(MOVES_PER_PASS).toList();
+        Map<TopicPartition, String> failures =
+            move(view, now, "is the policy's first rack with a replica in sync, and its brokers share the leaders");
+        failures.forEach((id, reason) -> retries.put(id, new Retry(nowMs + RETRY_MS, reason)));
+        if (!dryRun) {
+            now.stream().filter(step -> !failures.containsKey(step.id()))
+                .forEach(step -> history.add(view, step, goals.get(step.id().topic())));
+        }
+        return now.size() < due.size() && failures.size() < now.size();
+    }
+
+    /** Logs the reason if the step has to wait. */
+    private boolean isDue(Step step, long nowMs) {
+        Retry retry = retries.get(step.id());
+        if (retry != null) {
+            failed(step.id().toString(), retry.reason);
+            return false;
+        }
+        if (history.isPending(step, nowMs)) {
+            return false;
+        }
+        Backoff backoff = history.backoff(step, nowMs);
+        if (backoff.isActive(nowMs)) {
+            log.add(DecisionLog.BACK_OFF, step.id().toString(),
+                "its move was undone, perhaps by a balancer or an autopilot with other rules; " + backoff.describe());
+        }
+        return !backoff.isActive(nowMs);
+    }
+
+    private SortedMap<String, Goal> goals(ClusterReader.Snapshot snapshot, Map<String, String> sites) {
         SortedMap<String, Goal> goals = new TreeMap<>();
         snapshot.view().topics().forEach((name, topic) -> {
             Optional<Policy.LeaderRule> rule = policy.leadersOf(name);
@@ -111,6 +155,11 @@ final class Autopilot {
                 goals.put(name, new Goal(racks, returnAfterMs, false));
             }
         });
+        return goals;
+    }
+
+    private List<Step> steps(ClusterReader.Snapshot snapshot, DegradePlan.Result plan, SortedMap<String, Goal> goals,
+                             long nowMs) {
         if (goals.isEmpty()) {
             return List.of();
         }
@@ -129,28 +178,36 @@ final class Autopilot {
             "the policy's site has too few running replicas to accept writes, so the leader stays"));
         Set<TopicPartition> frozen = new HashSet<>(snapshot.reassigning());
         frozen.addAll(plan.staying());
-        return leaders.steps(snapshot.view(), goals, frozen, drained, nowMs);
+        Set<Integer> demoted = Demotions.in(snapshot.view(), goals.keySet());
+        demoted.removeAll(drained);
+        demoted.forEach(broker -> log.add("skip", "",
+            "broker " + broker + " is last in its replica lists, so it counts as demoted and gets no leaders"));
+        return leaders.steps(snapshot.view(), goals, frozen, drained, demoted, nowMs);
     }
 
     private void change(List<Decision> decisions) throws ExecutionException, InterruptedException {
         for (Decision decision : decisions) {
-            log.add(decision.action().name().toLowerCase(Locale.ROOT), decision.topic().name(), decision.reason());
+            log.add(decision.action().name().toLowerCase(Locale.ROOT).replace('_', '-'), decision.topic().name(),
+                decision.reason());
         }
         log.flush();
-        List<Decision> changes =
-            decisions.stream().filter(each -> each.action() != Action.WAIT && each.action() != Action.SKIP).toList();
+        List<Decision> changes = decisions.stream().filter(each -> each.action().isChange()).toList();
         if (!dryRun && !changes.isEmpty()) {
-            degrader.apply(changes).forEach(this::failed);
+            Map<String, String> failures = degrader.apply(changes);
+            failures.forEach(this::failed);
+            changes.stream().filter(each -> !failures.containsKey(each.topic().name()))
+                .forEach(each -> metrics.changed(each.action()));
         }
     }
 
-    /** Returns the partitions that could not be moved. No failure ends the pass, because a degrade may follow. */
-    private Set<TopicPartition> move(ClusterView view, List<Step> steps, String why) throws InterruptedException {
+    /** Returns the reason for each move that failed. No failure ends the pass, because a degrade may follow. */
+    private Map<TopicPartition, String> move(ClusterView view, List<Step> steps, String why)
+            throws InterruptedException {
         steps.forEach(step -> log.add(step.elect() ? "move" : "reorder", step.id().toString(),
             Outage.racks(List.of(view.rackOf(step.wanted().get(0)))) + " " + why));
         log.flush();
         if (dryRun || steps.isEmpty()) {
-            return Set.of();
+            return Map.of();
         }
         Map<TopicPartition, String> failures = new HashMap<>();
         try {
@@ -159,16 +216,16 @@ final class Autopilot {
             cluster.elect(result.electable(steps).stream().map(Step::id).collect(Collectors.toSet()))
                 .forEach(id -> failures.put(id, DrainPlan.Blocker.NOT_ELECTED.text));
         } catch (ExecutionException e) {
-            String reason = e.getCause() instanceof AuthorizationException
-                ? "moving leaders needs ALTER on the cluster" : Failures.describe(e);
+            String reason = e.getCause() instanceof AuthorizationException ? NEEDS_ALTER : Failures.describe(e);
             steps.forEach(step -> failures.put(step.id(), reason));
         }
         failures.forEach((id, reason) -> failed(id.toString(), reason));
-        return failures.keySet();
+        metrics.moved(steps.stream().filter(step -> step.elect() && !failures.containsKey(step.id())).count());
+        return failures;
     }
 
     private void failed(String subject, String reason) {
         hasFailed = true;
-        log.add("failed", subject, reason);
+        log.add(DecisionLog.FAILED, subject, reason);
     }
 }

@@ -10,6 +10,7 @@ import org.apache.kafka.common.utils.Time;
 import io.rackspan.prediction.Verdict;
 import io.rackspan.tools.racks.common.Reach;
 import io.rackspan.tools.racks.common.UsageException;
+import io.rackspan.tools.racks.connect.AccessCheck;
 import io.rackspan.tools.racks.connect.ClusterReader;
 import io.rackspan.tools.racks.connect.Failures;
 import io.rackspan.tools.racks.connect.Invocation;
@@ -48,7 +49,8 @@ public final class AutopilotVerb implements Verb {
     public void addOptions(ArgumentParser parser) {
         parser.addArgument("--policy").metavar("FILE").required(true)
             .help("The policy in YAML. config/autopilot/policy.yaml is an example.");
-        parser.addArgument("--dry-run").action(Arguments.storeTrue()).help("Log the decisions, but change nothing.");
+        parser.addArgument("--dry-run").action(Arguments.storeTrue())
+            .help("List the selected topics and log the decisions, but change nothing.");
         parser.addArgument("--once").action(Arguments.storeTrue())
             .help("Exit as soon as no decision is pending; with --dry-run, after one pass.");
     }
@@ -62,6 +64,7 @@ public final class AutopilotVerb implements Verb {
         Autopilot autopilot =
             new Autopilot(policy, new AdminDrainCluster(call), decisions -> apply(call, decisions), log, dryRun);
         ClusterReader reader = new ClusterReader(call.connection(), false);
+        PermissionWatch permissions = new PermissionWatch(call.admin());
         Long lastMs = null;
         while (true) {
             try {
@@ -76,7 +79,7 @@ public final class AutopilotVerb implements Verb {
                     autopilot.forget();
                 }
                 log.add("watch", "", "the controller responds through broker " + call.connection().gateway().id());
-                boolean isPending = autopilot.pass(snapshot, nowMs);
+                boolean isPending = autopilot.pass(snapshot, permissions.recent(snapshot, nowMs, once), nowMs);
                 lastMs = Time.SYSTEM.hiResClockMs();
                 if (once && (dryRun || !isPending)) {
                     return Verdict.of(!autopilot.hasFailed()).exitCode();
@@ -86,7 +89,7 @@ public final class AutopilotVerb implements Verb {
                     throw e;
                 }
                 autopilot.forget();
-                log.add("failed", "", Failures.describe(e));
+                log.add(DecisionLog.FAILED, "", Failures.describe(e));
             } finally {
                 log.endPass();
             }
@@ -106,8 +109,10 @@ public final class AutopilotVerb implements Verb {
      */
     private static Map<String, String> apply(Invocation call, List<DegradePlan.Decision> decisions)
             throws ExecutionException, InterruptedException {
-        Map<ConfigResource, Config> configs = ClusterReader.present(ClusterReader.requestTopicConfigs(call.admin(),
-            decisions.stream().map(decision -> decision.topic().name()).toList()));
+        Map<String, String> failures = new HashMap<>();
+        Map<ConfigResource, Config> configs = AccessCheck.permitted(ClusterReader.requestTopicConfigs(call.admin(),
+            decisions.stream().map(decision -> decision.topic().name()).toList()),
+            topic -> failures.put(topic.name(), "a degrade needs DESCRIBE_CONFIGS on the topic"));
         Map<String, String> requests = new HashMap<>();
         for (DegradePlan.Decision decision : decisions) {
             Config now = configs.get(new ConfigResource(ConfigResource.Type.TOPIC, decision.topic().name()));
@@ -115,13 +120,12 @@ public final class AutopilotVerb implements Verb {
                 requests.put(decision.topic().name(), decision.value());
             }
         }
-        Map<String, String> failures = new HashMap<>();
         for (var response : DegradeChange.send(call, requests).entrySet()) {
             try {
                 response.getValue().get();
             } catch (ExecutionException e) {
                 failures.put(response.getKey().name(), e.getCause() instanceof AuthorizationException
-                    ? "a degrade needs ALTER_CONFIGS on the topic" : Failures.describe(e));
+                    ? Autopilot.NEEDS_ALTER_CONFIGS : Failures.describe(e));
             }
         }
         return failures;

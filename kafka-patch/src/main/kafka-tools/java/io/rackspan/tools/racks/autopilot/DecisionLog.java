@@ -17,12 +17,16 @@ import java.util.TreeSet;
 /** Prints an autopilot's decisions. Topics with the same decision share a line, and a lasting one is printed once. */
 final class DecisionLog {
 
+    static final String SELECT = "select";
+    static final String BACK_OFF = "back-off";
+    static final String FAILED = "failed";
+
     private record Entry(String action, String reason) { }
 
     private final Output output;
     private final boolean dryRun;
     private final Map<Entry, Set<String>> unprinted = new LinkedHashMap<>();
-    private Set<List<String>> previous = new HashSet<>();
+    private volatile Set<List<String>> previous = new HashSet<>();
     private Set<List<String>> current = new HashSet<>();
 
     DecisionLog(Output output, boolean dryRun) {
@@ -49,10 +53,15 @@ final class DecisionLog {
         current = new HashSet<>();
     }
 
+    /** The number of subjects that had this action in the last pass. Any thread may call it. */
+    long subjects(String action) {
+        return previous.stream().filter(key -> key.get(0).equals(action)).map(key -> key.get(1)).distinct().count();
+    }
+
     private void print(Entry entry, List<String> subjects) {
         String time = Instant.now().truncatedTo(ChronoUnit.MILLIS).toString();
         if (output.isJson()) {
-            Map<String, Object> document = Output.document("autopilot", Verdict.of(!entry.action.equals("failed")));
+            Map<String, Object> document = Output.document("autopilot", Verdict.of(!entry.action.equals(FAILED)));
             document.put("time", time);
             document.put("dryRun", dryRun);
             document.put("action", entry.action);
@@ -60,7 +69,8 @@ final class DecisionLog {
             document.put("reason", entry.reason);
             output.jsonLine(document);
         } else {
-            String names = output.isVerbose() ? String.join(", ", subjects) : Report.some(subjects);
+            boolean namesAll = output.isVerbose() || dryRun && entry.action.equals(SELECT);
+            String names = namesAll ? String.join(", ", subjects) : Report.some(subjects);
             output.line(time + (dryRun ? " (dry run) " : " ") + (entry.action + " " + names).strip() + ": "
                 + entry.reason);
         }

@@ -25,11 +25,21 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
+
+import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
+import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME;
+import static org.apache.kafka.common.internals.Topic.isInternal;
 
 /**
  * Decides which topics an autopilot degrades, renews and restores. Its only state is how long it has seen each topic
- * reject writes or be in sync, and a link be cut, and how often it has moved each topic's leaders for a cut that the
- * ISR does not confirm. A restart can therefore delay a decision, and allows those moves again.
+ * be blocked or in sync, and a link be cut, how often it has moved each topic's leaders for a cut that the ISR does
+ * not confirm, and whose degrade was ended by somebody else. A restart can therefore delay a decision, and allows
+ * those changes again.
+ *
+ * <p>An application that waits for its coordinator sends no write that its topic could reject. So the coordinators'
+ * topics are watched too, and a topic is also <em>blocked</em> while the transaction log lacks racks: the coordinator
+ * then commits only the transactions whose topics are degraded.
  */
 final class DegradePlan {
 
@@ -38,7 +48,13 @@ final class DegradePlan {
     /** Only this host may be cut off, so it must not keep undoing the leader rules of another autopilot. */
     private static final int UNCONFIRMED_MOVES = 3;
 
-    enum Action { WAIT, SKIP, DEGRADE, RENEW, RESTORE }
+    enum Action {
+        WAIT, SKIP, BACK_OFF, DEGRADE, RENEW, RESTORE;
+
+        boolean isChange() {
+            return this == DEGRADE || this == RENEW || this == RESTORE;
+        }
+    }
 
     /** @param value the new value of the degrade setting for DEGRADE and RENEW, otherwise null */
     record Decision(Topic topic, Action action, String reason, String value) { }
@@ -55,7 +71,10 @@ final class DegradePlan {
 
     private final Policy policy;
     private final Map<String, Integer> unconfirmedMoves = new HashMap<>();
+    private final Map<String, Backoff> backoffs = new HashMap<>();
     private Map<String, Observed> observed = Map.of();
+    /** The end of each automatic degrade that was still needed in the last pass. */
+    private Map<String, Long> neededUntilMs = Map.of();
     private List<String> cutOffRacks = List.of();
     private long cutSinceMs;
 
@@ -70,6 +89,7 @@ final class DegradePlan {
     /** Starts all periods again, because the cluster could not be watched. */
     void forget() {
         observed = Map.of();
+        neededUntilMs = Map.of();
         cutOffRacks = List.of();
     }
 
@@ -85,6 +105,7 @@ final class DegradePlan {
             unconfirmedMoves.clear();
         }
         Pass pass = new Pass(view, nowMs, controllerMs);
+        pass.reviewBackoffs();
         List<Topic> internal = new ArrayList<>();
         for (Topic topic : view.topics().values()) {
             if (InternalTopics.contains(topic.name())) {
@@ -95,51 +116,78 @@ final class DegradePlan {
         }
         internal.forEach(pass::internal);
         observed = pass.seen;
+        neededUntilMs = pass.needed;
         return pass.result;
     }
 
     private final class Pass {
 
         private final Map<String, Observed> seen = new HashMap<>();
+        private final Map<String, Long> needed = new HashMap<>();
         private final Result result = new Result(new ArrayList<>(), new HashMap<>(), new HashSet<>());
         private final ClusterView view;
         private final long nowMs;
         private final long controllerMs;
-        /** The rule of a topic that is degraded in this pass or already was, and of one whose leaders move. */
+        private final Topic transactionLog;
+        /** The partitions of the transaction log that are in sync in fewer racks than it declares. */
+        private final List<Partition> shortOfRacks;
+        /** The rule of a topic that is degraded in this pass or already was. */
         private DegradeRule degrading;
-        private DegradeRule moving;
+        /** The rule with the shortest wait among those of the topics that no operator has degraded. */
+        private DegradeRule watching;
         private String cause;
 
         Pass(ClusterView view, long nowMs, long controllerMs) {
             this.view = view;
             this.nowMs = nowMs;
             this.controllerMs = controllerMs;
+            transactionLog = view.topics().get(TRANSACTION_STATE_TOPIC_NAME);
+            shortOfRacks = transactionLog == null ? List.of() : rejecting(transactionLog).stream()
+                .filter(partition -> view.span(partition.isr()) < view.declaredMinRacks(transactionLog))
+                .filter(partition -> view.span(partition.isr()) < view.span(partition.replicas())).toList();
+        }
+
+        /** Notices the degrades that were ended while they were needed, and forgets that when the outage is over. */
+        void reviewBackoffs() {
+            neededUntilMs.forEach((name, untilMs) -> {
+                Topic topic = view.topics().get(name);
+                if (topic != null && DegradeVerb.of(topic) == null && controllerMs < untilMs) {
+                    backoffs.put(name, backoffs.getOrDefault(name, Backoff.NONE).next(nowMs));
+                }
+            });
+            backoffs.keySet().removeIf(name -> !view.topics().containsKey(name)
+                || shortOfRacks.isEmpty() && rejecting(view.topics().get(name)).isEmpty());
         }
 
         void selected(Topic topic, DegradeRule rule) {
             Degrade degrade = DegradeVerb.of(topic);
+            if (!InternalTopics.contains(topic.name()) && (degrade == null || isAutomatic(degrade))
+                    && (watching == null || rule.afterMs() < watching.afterMs())) {
+                watching = rule;
+            }
             if (isAutomatic(degrade)) {
                 maintain(topic, rule, degrade);
                 degrading = degrading == null ? rule : degrading;
                 return;
             }
-            List<Partition> rejecting = rejecting(topic);
-            if (rejecting.isEmpty()) {
+            List<Partition> blocking = blocking(topic, rule);
+            if (blocking.isEmpty()) {
                 moveUnconfirmed(topic, rule);
                 return;
             }
             long forMs = observe(topic, degrade == null ? Condition.REJECTING : Condition.DEGRADED);
-            if (!mayDegrade(topic, rule, rejecting)) {
+            if (!mayDegrade(topic, rule)) {
                 return;
             }
-            if (forMs >= rule.afterMs() / 2 && move(topic, rule, rejecting)) {
-                moving = rule;
+            if (forMs >= rule.afterMs() / 2) {
+                move(topic, rule, blocking);
             }
             String period = rule.afterMs() / 1000 + " s";
+            String rejected = rejecting(topic).isEmpty() ? "transactions" : "writes";
             if (forMs < rule.afterMs()) {
-                add(topic, Action.WAIT, "writes are rejected; the degrade follows if that lasts " + period, null);
+                add(topic, Action.WAIT, rejected + " are rejected; the degrade follows if that lasts " + period, null);
             } else {
-                degrade(topic, rule, "writes have been rejected for " + period);
+                degrade(topic, rule, rejected + " have been rejected for " + period);
                 degrading = degrading == null ? rule : degrading;
             }
         }
@@ -148,48 +196,68 @@ final class DegradePlan {
         void internal(Topic topic) {
             Degrade degrade = DegradeVerb.of(topic);
             Optional<DegradeRule> own = policy.degradeOf(topic.name());
-            DegradeRule needed = degrading == null ? moving : degrading;
+            DegradeRule inherited = degrading == null ? watching : degrading;
             if (own.isPresent() && (degrading == null || degrade != null)) {
                 selected(topic, own.get());
             } else if (isAutomatic(degrade) && !policy.degrades().isEmpty()) {
-                maintain(topic, needed == null ? policy.degrades().get(0) : needed, degrade);
-            } else if (needed != null) {
-                List<Partition> rejecting = rejecting(topic);
-                DegradeRule rule = own.orElse(needed);
-                if (rejecting.isEmpty()) {
-                    moveUnconfirmed(topic, rule);
-                } else if (mayDegrade(topic, rule, rejecting)) {
-                    move(topic, rule, rejecting);
-                    if (degrading != null) {
-                        degrade(topic, rule, "degraded topics need it, and it rejects writes");
-                    }
-                }
+                maintain(topic, inherited == null ? policy.degrades().get(0) : inherited, degrade);
+            } else if (degrading != null) {
+                follow(topic, own.orElse(degrading));
+            } else if (watching != null && isInternal(topic.name())) { // No client waits for tiered storage.
+                selected(topic, watching);
             }
         }
 
-        private boolean mayDegrade(Topic topic, DegradeRule rule, List<Partition> rejecting) {
-            if (DegradeVerb.of(topic) != null) {
-                add(topic, Action.SKIP, "an operator has degraded it", null);
-                return false;
+        private void follow(Topic topic, DegradeRule rule) {
+            List<Partition> blocking = blocking(topic, rule);
+            if (blocking.isEmpty()) {
+                moveUnconfirmed(topic, rule);
+            } else if (mayDegrade(topic, rule)) {
+                move(topic, rule, blocking);
+                degrade(topic, rule, "degraded topics need it, and it is blocked");
             }
+        }
+
+        /** The partitions, of the topic or of the transaction log, because of which the topic needs a degrade. */
+        private List<Partition> blocking(Topic topic, DegradeRule rule) {
+            return Stream.concat(rejecting(topic).stream(), blockingCommits(topic, rule).stream()).toList();
+        }
+
+        /** Of the internal topics, only the groups' offsets take part in transactions. */
+        private List<Partition> blockingCommits(Topic topic, DegradeRule rule) {
+            boolean isTransactional =
+                !InternalTopics.contains(topic.name()) || topic.name().equals(GROUP_METADATA_TOPIC_NAME);
+            return isTransactional && helps(transactionLog, rule, shortOfRacks) ? shortOfRacks : List.of();
+        }
+
+        private boolean helps(Topic topic, DegradeRule rule, List<Partition> rejecting) {
             Impact minimums = new Impact(view, topic, List.of());
-            boolean helps = rejecting.stream().anyMatch(partition ->
+            return rejecting.stream().anyMatch(partition ->
                 view.span(partition.isr()) >= Math.min(rule.racks(), minimums.requiredRacks(partition))
                     && partition.isr().size() >= requiredReplicas(topic, rule, partition));
-            if (!helps) {
+        }
+
+        private boolean mayDegrade(Topic topic, DegradeRule rule) {
+            Backoff backoff = backoffs.getOrDefault(topic.name(), Backoff.NONE);
+            if (DegradeVerb.of(topic) != null) {
+                add(topic, Action.SKIP, "an operator has degraded it", null);
+            } else if (!helps(topic, rule, rejecting(topic)) && blockingCommits(topic, rule).isEmpty()) {
                 add(topic, Action.SKIP, "writes would be rejected with the policy's minimums too", null);
+            } else if (backoff.isActive(nowMs)) {
+                add(topic, Action.BACK_OFF, "its degrade was undone during the outage; " + backoff.describe(), null);
+            } else {
+                return true;
             }
-            return helps;
+            return false;
         }
 
         /** A site that is down has lost its leaders already. They need a move only if the missing site is running. */
-        private boolean move(Topic topic, DegradeRule rule, List<Partition> rejecting) {
-            boolean isCut = rule.site() != null && rejecting.stream().anyMatch(partition ->
+        private void move(Topic topic, DegradeRule rule, List<Partition> blocking) {
+            boolean isCut = rule.site() != null && blocking.stream().anyMatch(partition ->
                 view.span(partition.replicas().stream().filter(view::isAlive).toList()) > view.span(partition.isr()));
             if (isCut) {
                 moveToSite(topic, rule);
             }
-            return isCut;
         }
 
         /**
@@ -250,7 +318,7 @@ final class DegradePlan {
 
         private void maintain(Topic topic, DegradeRule rule, Degrade degrade) {
             moveUnconfirmed(topic, rule);
-            boolean isInSync = rejecting(topic).isEmpty()
+            boolean isInSync = blocking(topic, rule).isEmpty()
                 && topic.partitions().stream().allMatch(partition -> partition.leader() >= 0);
             long forMs = observe(topic, isInSync ? Condition.RECOVERED : Condition.DEGRADED);
             String period = rule.restoreAfterMs() / 1000 + " s";
@@ -260,6 +328,8 @@ final class DegradePlan {
             }
             if (isInSync) {
                 add(topic, Action.WAIT, "the racks are in sync; the restore follows if that lasts " + period, null);
+            } else {
+                needed.put(topic.name(), degrade.until().toEpochMilli());
             }
             String value = value(topic, rule, degrade.reason());
             if (value != null && degrade.until().toEpochMilli() - controllerMs <= rule.leaseMs() * 2 / 3) {

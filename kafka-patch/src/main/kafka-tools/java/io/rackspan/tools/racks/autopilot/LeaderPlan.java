@@ -57,9 +57,10 @@ final class LeaderPlan {
      * @param goals   by topic
      * @param frozen  the partitions to leave alone
      * @param drained the brokers that an operator has drained
+     * @param demoted the brokers that another tool has demoted, which get a leader only if a cut leaves no choice
      */
     List<Step> steps(ClusterView view, SortedMap<String, Goal> goals, Set<TopicPartition> frozen, Set<Integer> drained,
-                     long nowMs) {
+                     Set<Integer> demoted, long nowMs) {
         unsettledUntilMs.values().removeIf(untilMs -> untilMs <= nowMs);
         List<List<Choice>> topics = new ArrayList<>();
         goals.forEach((topic, goal) -> {
@@ -71,15 +72,19 @@ final class LeaderPlan {
                 List<Integer> candidates = frozen.contains(id) || partition.leader() < 0 ? List.of()
                     : goal.crossesCut ? acrossCut(view, partition, goal.racks.get(0), drained)
                     : inBestRack(view, id, partition, goal, drained);
-                if (!candidates.isEmpty()) {
-                    choices.add(new Choice(id, partition, candidates));
+                List<Integer> allowed = candidates.stream()
+                    .filter(replica -> !demoted.contains(replica) || replica.equals(partition.replicas().get(0)))
+                    .toList();
+                if (!allowed.isEmpty() || goal.crossesCut && !candidates.isEmpty()) {
+                    choices.add(new Choice(id, partition, allowed.isEmpty() ? candidates : allowed));
                 }
             }
             topics.add(choices);
         });
         balance(topics);
+        Set<Integer> last = Stream.concat(drained.stream(), demoted.stream()).collect(Collectors.toSet());
         return topics.stream().flatMap(List::stream)
-            .map(choice -> step(view, choice, goals.get(choice.id.topic()), drained)).filter(Step::acts).toList();
+            .map(choice -> step(view, choice, goals.get(choice.id.topic()), last)).filter(Step::acts).toList();
     }
 
     private static List<Integer> acrossCut(ClusterView view, Partition partition, String site, Set<Integer> drained) {
@@ -146,11 +151,11 @@ final class LeaderPlan {
     }
 
     /** A failover tries the replicas in their order: the leader's rack, and then the racks of the goal. */
-    private static Step step(ClusterView view, Choice choice, Goal goal, Set<Integer> drained) {
+    private static Step step(ClusterView view, Choice choice, Goal goal, Set<Integer> last) {
         List<Integer> current = choice.partition.replicas();
         String rack = view.rackOf(choice.leader);
         List<Integer> wanted = current.stream().sorted(Comparator.comparing((Integer each) -> each != choice.leader)
-            .thenComparing(drained::contains).thenComparing(each -> !rack.equals(view.rackOf(each)))
+            .thenComparing(last::contains).thenComparing(each -> !rack.equals(view.rackOf(each)))
             .thenComparing(each -> rank(goal, view.rackOf(each)))).toList();
         int leader = choice.partition.leader();
         return new Step(choice.id, leader, current, wanted, leader != choice.leader, null);

@@ -36,6 +36,10 @@ record Policy(List<DegradeRule> degrades, List<LeaderRule> leaders) {
         return patterns.stream().anyMatch(pattern -> pattern.matcher(topic).matches());
     }
 
+    boolean movesLeaders() {
+        return !leaders.isEmpty() || degrades.stream().anyMatch(rule -> rule.site != null);
+    }
+
     /** The patterns that select none of the topics. */
     List<String> unused(Collection<String> topics) {
         return Stream.concat(degrades.stream().map(DegradeRule::topics), leaders.stream().map(LeaderRule::topics))
