@@ -53,7 +53,7 @@ final class ReceiptsTest {
         return FetchRequest.Builder.forReplica(ApiKeys.FETCH.latestVersion(), 3, 1, 500, 1, Map.of()).build();
     }
 
-    /** Connects, and completes the first fetch, which opens the second connection. */
+    /** Waits for both connections. The second one must be open before the first response, which can be large. */
     private void connect(boolean isEncrypted) throws Exception {
         leader = new ScriptedLeader(isEncrypted);
         Map<String, String> settings = new HashMap<>(Map.of("process.roles", "broker", "node.id", "3",
@@ -66,8 +66,6 @@ final class ReceiptsTest {
         sender.receipts().onSlowBytes(() -> slowArrivals++);
         client = sender.client();
         NetworkClientUtils.awaitReady(client, node, time, 1000);
-        fetch(10);
-        deliverRest();
         pollUntil(() -> leader.emptyFetches() == 1 && client.inFlightRequestCount() == 0);
     }
 

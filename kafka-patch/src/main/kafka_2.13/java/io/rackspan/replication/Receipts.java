@@ -32,8 +32,9 @@ public final class Receipts {
     static final long GAP_MS = 2_000;
     /** This many bytes within {@link #GAP_MS} can fill a link, whose losses then delay small responses too. */
     static final int BULK_BYTES = 512 << 10;
-    /** The interval between attempts to connect, and between the requests that keep an idle connection open. */
+    /** The interval between the requests that keep the second connection open while it is idle. */
     static final long UPKEEP_MS = 30_000;
+    private static final long RECONNECT_MS = 5_000;
 
     private final Node leader;
     private final Node secondConnection;
@@ -105,10 +106,15 @@ public final class Receipts {
             return responses;
         }
         long nowMs = time.hiResClockMs();
-        observePartial(selector.channel(leader.idString()), nowMs);
+        KafkaChannel channel = selector.channel(leader.idString());
+        observePartial(channel, nowMs);
+        // Only a leader that accepts connections is asked, so an outage causes no further attempts and warnings.
+        if (channel != null && channel.isConnected() && selector.channel(second) == null && nowMs >= nextConnectMs) {
+            nextConnectMs = nowMs + RECONNECT_MS;
+            client.ready(secondConnection, time.milliseconds());
+        }
         if (!responses.isEmpty() && responses.get(0).hasResponse()) {
             observeComplete(selector, nowMs);
-            connect(client, nowMs);
         } else if (client.active() && client.isReady(secondConnection, time.milliseconds())) {
             sendIfDue(client, nowMs);
         }
@@ -145,14 +151,6 @@ public final class Receipts {
             busyUntilMs = nowMs + GAP_MS;
             bulkSinceMs = nowMs;
             bulkBytes = 0;
-        }
-    }
-
-    /** Only a leader that has just responded is asked, so an outage causes no further attempts and warnings. */
-    private void connect(KafkaClient client, long nowMs) {
-        if (nowMs >= nextConnectMs) {
-            nextConnectMs = nowMs + UPKEEP_MS;
-            client.ready(secondConnection, time.milliseconds());
         }
     }
 
