@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -16,7 +17,7 @@ from harness.cli.system_packages import JAVA, NETWORKS, install
 from harness.common.errors import usage_error
 from harness.common.own_files import require_own
 
-_OPTIONS = ("against", "draws", "seed", "distribution", "level", "to")
+_OPTIONS = ("against", "draws", "control", "seed", "distribution", "level", "to")
 
 
 def parse_draws(text: str) -> list[int]:
@@ -38,30 +39,39 @@ def refuse_other_options(context: typer.Context) -> None:
         raise usage_error(
             "--against draws its own workloads and operations",
             observed=", ".join(given),
-            do="pass only --draws, --seed, --distribution, --level and --out",
+            do="pass only --draws, --control, --seed, --distribution, --level and --out",
         )
 
 
 def run_differential(
-    distribution: str, against: str, level: int | None, seed: int, numbers: Sequence[int], place: Path
+    distribution: str,
+    against: str,
+    level: int | None,
+    seed: int,
+    numbers: Sequence[int],
+    place: Path,
+    control: Path | None = None,
 ) -> None:
     """Runs the campaign, and exits with its code."""
-    from harness.differential.campaign import run_campaign, spec_of  # here: every command would wait for these imports
+    # here: every command would wait for these imports
+    from harness.differential.campaign import build_of, run_campaign, spec_of
     from harness.differential.draws import draw_of
-    from harness.differential.results import OK, SIGNATURES
+    from harness.differential.results import OK, SIGNATURES, Control
     from harness.soak.checker_process import LOG_SIGNATURE
 
     require_own(place, SIGNATURES | LOG_SIGNATURE)
     report.check_folder(place, "check")
     candidate, baseline = spec_of("soak-candidate", distribution, level), spec_of("soak-baseline", against)
+    stored = Control.read(control, build_of(baseline)) if control else None
     progress = ConsoleProgress()
     install([JAVA, NETWORKS], progress)
     acquire_network_rights()
     err.print(f"seed {seed}", markup=False)
     draws = [draw_of(seed, number) for number in numbers]
-    done = run_campaign(report.runs_folder(), place, candidate, baseline, draws, progress)
+    done = run_campaign(report.runs_folder(), place, candidate, baseline, draws, progress, stored)
     out.print(f"{done.summary()}\n{place / 'differential.md'}", markup=False, soft_wrap=True)
     if code := done.exit_code:
         again = ",".join(str(outcome.draw.number) for outcome in done.outcomes if outcome.verdict != OK)
-        err.print(f"to repeat the draws that did not pass, use --seed {seed} --draws {again}", markup=False)
+        options = f"--seed {seed} --draws {again}" + f" --control {shlex.quote(str(place))}" * bool(done.control.noise)
+        err.print(f"to repeat the draws that did not pass, use {options}", markup=False, soft_wrap=True)
         raise typer.Exit(code)

@@ -142,6 +142,14 @@ def soak(
         str | None,
         typer.Option(metavar="NUMBER,...", help="Draws to run with --against, such as 3,7.", show_default="1-30"),
     ] = None,
+    control: Annotated[
+        Path | None,
+        typer.Option(
+            metavar="FOLDER",
+            help="With --against, take the margins from the control of the earlier campaign in this folder.",
+            show_default="first play the baseline against itself",
+        ),
+    ] = None,
 ) -> None:
     """Run cycles of load and faults, read every replica after each cycle, and check for lost acknowledged records."""
     from harness.soak.checker_process import LOG_SIGNATURE
@@ -155,8 +163,9 @@ def soak(
     place = to or output_root() / "build" / "soak"
     if against is not None:
         differential.refuse_other_options(context)
-    elif draws is not None:
-        raise usage_error("--draws needs --against", observed=f"--draws {draws}", do="add --against stock")
+    elif draws is not None or control is not None:
+        option, value = ("--control", control) if draws is None else ("--draws", draws)
+        raise usage_error(f"{option} needs --against", observed=f"{option} {value}", do="add --against stock")
     if join:
         _refuse_options_of_cycles(context)
         complete = joined(join)
@@ -170,7 +179,7 @@ def soak(
     if against is not None:
         numbers = differential.parse_draws("1-30" if draws is None else draws)
         differential.run_differential(
-            distribution, against, level, seed, numbers, to or place.with_name("differential")
+            distribution, against, level, seed, numbers, to or place.with_name("differential"), control
         )
         return
     data |= at_level(level) if level else {}

@@ -1,9 +1,9 @@
-"""A campaign: draw after draw on two clusters that are started once."""
+"""A campaign: a control of the baseline against itself, and then draw after draw on the candidate and the baseline."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 
 from harness.admin.topics import MIN_RACKS, MIN_REPLICAS
@@ -11,8 +11,9 @@ from harness.common.errors import RackspanError
 from harness.common.own_files import require_own
 from harness.common.progress import Progress
 from harness.differential.draws import Draw
+from harness.differential.margins import controlled
 from harness.differential.measures import measure
-from harness.differential.results import OK, SIGNATURES, Attempt, Campaign, Outcome, Played
+from harness.differential.results import OK, SIGNATURES, Attempt, Campaign, Control, Outcome, Played
 from harness.differential.sides import Side, play_on_all, running_side
 from harness.differential.workload import USER
 from harness.distribution.locate import find
@@ -51,32 +52,84 @@ def spec_of(name: str, distribution: str, level: int | None = None) -> ClusterSp
 
 
 def run_campaign(
-    runs: Path, out: Path, candidate: ClusterSpec, baseline: ClusterSpec, draws: Sequence[Draw], progress: Progress
+    runs: Path,
+    out: Path,
+    candidate: ClusterSpec,
+    baseline: ClusterSpec,
+    draws: Sequence[Draw],
+    progress: Progress,
+    control: Control | None = None,
 ) -> Campaign:
-    """Plays the draws, and rewrites the files in `out` after each. Raises RackspanError."""
+    """Plays a control unless one is given, and then the draws. Rewrites the files in `out` after each draw.
+
+    Raises RackspanError.
+    """
     require_own(out, SIGNATURES)
-    campaign = Campaign(draws[0].seed, _build(candidate), _build(baseline), len(draws))
-    sides: list[Side] = []
-    with CheckerProcess(out) as checker, ExitStack() as clusters:
+    campaign = Campaign(draws[0].seed, build_of(candidate), build_of(baseline), len(draws), [], control or Control())
+    # Each draw reads the whole metadata log, which many partitions make long.
+    ordered = sorted(draws, key=lambda draw: max(draw.partitions, 12))
+    with CheckerProcess(out) as checker:
         campaign.write(out)
-        # Each draw reads the whole metadata log, which many partitions make long.
-        for draw in sorted(draws, key=lambda draw: max(draw.partitions, 12)):
-            sides = sides or [clusters.enter_context(running_side(s, runs, progress)) for s in (candidate, baseline)]
-            outcome = Outcome(draw, [])
-            campaign.outcomes.append(outcome)
-            while not outcome.attempts or outcome.needs_repeat:
-                with progress.step(f"draw {draw.number} ({len(campaign.outcomes)} of {len(draws)}): {draw}"):
-                    results = play_on_all([side.pipe for side in sides], draw)
-                    outcome.attempts.append(Attempt(*(_evaluate(checker, draw, result) for result in results)))
+        twin = baseline.model_copy(update={"name": f"{baseline.name}-2"})
+        with closing(_Pair((twin, baseline), runs, checker, progress)) as pair:
+            wanted = [] if control else controlled(ordered)
+            for place, draw in enumerate(wanted, 1):
+                attempt = pair.play(draw, f"control of draw {draw.number} ({place} of {len(wanted)})")
+                campaign.control.attempts[draw] = attempt
                 campaign.write(out)
-            for line in (*outcome.details(), outcome.verdict):
-                progress.note(f"draw {draw.number}: {line}")
-            for side in sides if outcome.verdict != OK else ():
-                _keep_logs(side, runs, draw)
-            if not outcome.attempts[-1].is_complete:  # a broker may be down, or a fault still in force
-                clusters.close()
-                sides = []
+                for problem in attempt.problems():
+                    progress.note(f"control of draw {draw.number}: {problem}")
+                if not attempt.is_complete:  # a broker may be down, or a fault still in force
+                    pair.close()
+        with closing(_Pair((candidate, baseline), runs, checker, progress)) as pair:
+            for draw in ordered:
+                _decide(campaign, pair, draw, out)
+                for line in (*campaign.outcomes[-1].details(), campaign.outcomes[-1].verdict):
+                    progress.note(f"draw {draw.number}: {line}")
     return campaign
+
+
+class _Pair:
+    """The two clusters, which start with the first draw after they were closed."""
+
+    def __init__(self, specs: Sequence[ClusterSpec], runs: Path, checker: CheckerProcess, progress: Progress) -> None:
+        self._specs, self._runs, self._checker, self._progress = specs, runs, checker, progress
+        self._clusters = ExitStack()
+        self._sides: list[Side] = []
+
+    def play(self, draw: Draw, label: str) -> Attempt:
+        for spec in () if self._sides else self._specs:
+            self._sides.append(self._clusters.enter_context(running_side(spec, self._runs, self._progress)))
+        with self._progress.step(f"{label}: {draw}"):
+            results = play_on_all([side.pipe for side in self._sides], draw)
+            return Attempt(*(_evaluate(self._checker, draw, result) for result in results))
+
+    def keep_logs(self, draw: Draw) -> None:
+        """Copies the nodes' logs into the draw's last run folders, because they are removed with the clusters."""
+        for side in self._sides:
+            for run in sorted(self._runs.glob(f"*-draw-{draw.number}-{side.cluster.name}"))[-1:]:
+                for node in side.cluster.select("all"):
+                    with suppress(RackspanError):  # the verdict matters more
+                        node.host.fetch(node.logs_dir, str(run / "logs" / node.name))
+
+    def close(self) -> None:
+        self._sides = []
+        self._clusters.close()
+
+
+def _decide(campaign: Campaign, pair: _Pair, draw: Draw, out: Path) -> None:
+    outcome = Outcome(draw, [], campaign.control.noise)
+    campaign.outcomes.append(outcome)
+    while not outcome.attempts or outcome.needs_repeat:
+        label = f"{'repeat of ' * len(outcome.attempts)}draw {draw.number}"
+        attempt = pair.play(draw, f"{label} ({len(campaign.outcomes)} of {campaign.planned})")
+        outcome.attempts.append(attempt)
+        campaign.write(out)
+        if outcome.verdict != OK:
+            pair.keep_logs(draw)
+        # Brokers adapt to what they have seen, so a repeat on the same ones would hide what they did the first time.
+        if outcome.needs_repeat or not attempt.is_complete:
+            pair.close()
 
 
 def _evaluate(checker: CheckerProcess, draw: Draw, result: Path | str) -> Played:
@@ -87,15 +140,8 @@ def _evaluate(checker: CheckerProcess, draw: Draw, result: Path | str) -> Played
     return Played(result.name, measure(result, draw, verdict), unchecked=tuple(unchecked))
 
 
-def _keep_logs(side: Side, runs: Path, draw: Draw) -> None:
-    """Copies the nodes' logs into the draw's last run folder, because they are removed with the cluster."""
-    for run in sorted(runs.glob(f"*-draw-{draw.number}-{side.cluster.name}"))[-1:]:
-        for node in side.cluster.select("all"):
-            with suppress(RackspanError):  # the verdict matters more
-                node.host.fetch(node.logs_dir, str(run / "logs" / node.name))
-
-
-def _build(spec: ClusterSpec) -> str:
+def build_of(spec: ClusterSpec) -> str:
+    """The version, digest and feature levels, which name a side in the results."""
     distribution = find(spec.distribution)
     details = [distribution.digest, *(f"{name}={level}" for name, level in spec.features.items())]
     return f"{distribution.version} ({', '.join(details)})"

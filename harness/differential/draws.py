@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import random
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 from itertools import cycle, islice, product
 from typing import TypeVar
@@ -22,7 +22,12 @@ EXTRAS = ("short-lived producers", "transactions", "compaction", "TLS")
 RESTART, MOVES, REASSIGNMENT = "rolling restart", "leader moves", "throttled reassignment"
 THROTTLE, QUOTA, PAUSES, NARROW = "forgotten throttle", "quota", "short pauses", "narrow link"
 _SHORT = (MOVES, REASSIGNMENT, THROTTLE, QUOTA, PAUSES, NARROW)
-OPERATIONS = (RESTART, *_SHORT)
+# The harmless events of docs/reference/actions.md that need no disks of their own. Those with conditions come first.
+OUTAGE, LINKS = "pause during an outage", "links return in turn"
+SHARED_PAUSE, LEADER_PAUSE = "nodes resume in turn", "leader pause"
+CONTROLLER_PAUSE, CONTROLLER_CRASH = "controller pause", "controller crash"
+EVENTS = (OUTAGE, LINKS, SHARED_PAUSE, LEADER_PAUSE, CONTROLLER_PAUSE, CONTROLLER_CRASH)
+OPERATIONS = (RESTART, *_SHORT, *EVENTS)
 # Records and bytes per second. Stock Kafka replicates a steady load over 100 ms with room to catch up.
 _MOST = {"trickle": (5, 400_000), "steady": (500, 400_000), "saturating": (3000, 100_000_000)}
 
@@ -83,9 +88,29 @@ def _block(seed: int, block: int) -> list[Draw]:
     rng = random.Random(f"{seed}/{block}")
     while True:
         draws = _deal(rng, seed, block * BLOCK + 1)
-        # A restarted broker need not catch up on a saturated link, in stock Kafka either.
-        if not any(RESTART in draw.operations and (draw.saturates or draw.partitions > 100) for draw in draws):
-            return draws
+        if all(_suits(name, draw) for draw in draws for name in draw.operations):
+            return _with_events(rng, draws)
+
+
+def _suits(operation: str, draw: Draw) -> bool:
+    if operation in (
+        RESTART,
+        OUTAGE,
+    ):  # A restarted broker need not catch up on a saturated link, in stock Kafka either.
+        return not draw.saturates and draw.partitions <= 100
+    # The cut of a broker that leads everything looks like its isolation, which moves its leaders on purpose.
+    return operation != LINKS or draw.partitions >= 3
+
+
+def _with_events(rng: random.Random, draws: list[Draw]) -> list[Draw]:
+    """Each event ends two draws. Draws without an operation stay so, and elections would hide a needless one."""
+    free = [draw for draw in draws if draw.operations and draw.operations[0] not in (RESTART, MOVES)]
+    rng.shuffle(free)
+    events: dict[Draw, str] = {}
+    for event in EVENTS:
+        for draw in [draw for draw in free if draw not in events and _suits(event, draw)][:2]:
+            events[draw] = event
+    return [replace(draw, operations=(*draw.operations, events[draw])) if draw in events else draw for draw in draws]
 
 
 def _deal(rng: random.Random, seed: int, first: int) -> list[Draw]:

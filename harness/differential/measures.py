@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -12,7 +13,7 @@ import pyarrow.parquet as pq
 
 from harness.differential.draws import REASSIGNMENT, Draw
 from harness.differential.rdkafka import Row
-from harness.differential.workload import MAIN, QUIET, SMALL
+from harness.differential.workload import MAIN, QUIET, SMALL, TRANSACTIONAL
 from harness.run_folder.run_folder import read_events
 
 Figures = dict[str, float]
@@ -40,6 +41,7 @@ def measure(run: Path, draw: Draw, verdict: Mapping[str, Any]) -> Figures:
         "duplicated batches": duplicated and duplicated_batches(_rows(run / "replicas", broker=1)),
         "MB over quota": notes.get("quota", {}).get("excess", 0) / 1e6,
         "live heap MB": notes["live-heap"]["bytes"] / 1e6,
+        "leader changes": max(leader_changes(rows, begin) for _, rows in states),
         "under-replicated s": max(under_replicated(rows, begin, end) for log, rows in states if log != moved),
         "follower lag s": max(follower_lag(rows) for labels, rows in sizes if _log(*labels) != moved),
         **speed(acks, _rows(run / "polls", producer=QUIET), draw, begin, end),
@@ -51,6 +53,11 @@ def duplicated_batches(log: Sequence[Row]) -> int:
     """The batches whose records were written again. Records would be a poor count, because batches differ in size."""
     records = _grouped((row for row in log if row["producer"]), "producer", "seq")
     return len({(row["leader_epoch"], row["batch_crc"]) for copies in records.values() for row in copies[:-1]})
+
+
+def leader_changes(states: Sequence[Row], begin_ns: int) -> int:
+    """How often one partition has changed or lost its leader since that time."""
+    return sum(now["t_ns"] >= begin_ns and now["leader"] != before["leader"] for before, now in pairwise(states))
 
 
 def under_replicated(states: Sequence[Row], begin_ns: int, end_ns: int) -> float:
@@ -81,6 +88,10 @@ def speed(acks: Sequence[Row], quiet_polls: Sequence[Row], draw: Draw, begin: in
         "longest wait s": max(_waits(small + quiet), default=0),
         "read delay s": _median(delays),
     }
+    # A record is due before it is sent if it has to wait for the previous commit.
+    written = (ack for ack in acks if ack["producer"] == TRANSACTIONAL and ack["result"] == "OK")
+    if transactional := [ack for ack in written if ack["done_ns"] > begin and ack["due_ns"] < end]:
+        figures["transactional median s"] = _median([(ack["done_ns"] - ack["due_ns"]) / 1e9 for ack in transactional])
     if draw.saturates:  # the latency then only shows the length of the producer's own queue
         return figures | {"MB/s": sum(ack["done_ns"] < end for ack in main) * draw.size * 1e3 / (end - begin)}
     return figures | {"main producer median s": _median(_waits(main))}

@@ -19,14 +19,19 @@ from harness.differential.brokers import log_bytes
 from harness.differential.draws import Draw
 from harness.differential.rdkafka import Writer
 from harness.differential.workload import BACKLOG_BYTES, MAIN, TENANT, USER, rdkafka_settings, replicas_of
-from harness.faults.network import bandwidth_limited
+from harness.faults.network import bandwidth_limited, cut
+from harness.faults.process import nodes_down
 from harness.faults.rolling import rolling_restart
 from harness.run_folder.run_folder import RunFolder
 
-PAUSE_COUNTS = {draws.PAUSES: 3, draws.THROTTLE: 1}
-ELECTION_COUNTS = {draws.MOVES: 4, draws.RESTART: 3}
-_DISTURBED = "c1"
+# A broker that returns after the others counts as paused, and so does one whose TCP connections are still backing off.
+PAUSE_COUNTS = {draws.PAUSES: 3, draws.THROTTLE: 1, draws.LEADER_PAUSE: 1, draws.SHARED_PAUSE: 2, draws.LINKS: 2}
+ELECTION_COUNTS = {draws.MOVES: 4, draws.RESTART: 3, draws.OUTAGE: 1}
+_DISTURBED, _LEADER = "c1", "a1"
 _PAUSE_SECONDS = 0.7
+# Both are beyond the timeout of early fencing, and together they are far below Kafka's session.
+_SHARED_SECONDS, _LATE_SECONDS = 2.5, 1.5
+_SETTLE_SECONDS = 3
 HOLD_SECONDS = 5
 # Saturating loads fill these links, because the two clusters would otherwise compete for the CPU.
 _BANDWIDTH, _NARROW = "80mbit", "8mbit"
@@ -92,14 +97,53 @@ def _reassign(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
 def _forget_throttle(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
     _throttle(cluster, draw, leader="*", follower="*")
     pause(2)
-    _pause_broker(cluster)
+    _pause_node(cluster)
     pause(HOLD_SECONDS)
 
 
 def _pause_repeatedly(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
     for _ in range(PAUSE_COUNTS[draws.PAUSES]):
-        _pause_broker(cluster)
-        pause(3)
+        _pause_node(cluster)
+        pause(_SETTLE_SECONDS)
+
+
+def _pause_leader(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
+    _pause_node(cluster, _LEADER)
+    pause(_SETTLE_SECONDS)
+
+
+def _pause_controller(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
+    _pause_node(cluster, "controllers", _SHARED_SECONDS)
+    pause(_SETTLE_SECONDS)
+
+
+def _crash_controller(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
+    with nodes_down(cluster, "controllers", events=run):
+        pause(_LATE_SECONDS)
+    pause(_SETTLE_SECONDS)
+
+
+def _resume_in_turn(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
+    cluster.pause("all")
+    pause(_SHARED_SECONDS)
+    cluster.resume([node.name for node in cluster.select("all") if node.name != _LEADER])
+    pause(_LATE_SECONDS)
+    cluster.resume(_LEADER)
+    pause(_SETTLE_SECONDS)
+
+
+def _return_links_in_turn(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
+    with cut(cluster, "a", "b", events=run), cut(cluster, "a", "c", events=run):
+        with cut(cluster, "b", "c", events=run):
+            pause(_SHARED_SECONDS)
+        pause(_LATE_SECONDS)
+    pause(_SETTLE_SECONDS)
+
+
+def _pause_during_outage(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
+    with nodes_down(cluster, _DISTURBED, how="stop", events=run):
+        _pause_node(cluster, _LEADER, _SHARED_SECONDS)
+        pause(_SETTLE_SECONDS)
 
 
 def _narrow_link(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
@@ -133,10 +177,10 @@ def _throttle(cluster: KafkaCluster, draw: Draw, **by_role: str) -> None:
         Topics(cluster.bootstrap).set(draw.topic(), f"{role}.replication.throttled.replicas", replicas)
 
 
-def _pause_broker(cluster: KafkaCluster) -> None:
-    cluster.pause(_DISTURBED)
-    pause(_PAUSE_SECONDS)
-    cluster.resume(_DISTURBED)
+def _pause_node(cluster: KafkaCluster, target: str = _DISTURBED, seconds: float = _PAUSE_SECONDS) -> None:
+    cluster.pause(target)
+    pause(seconds)
+    cluster.resume(target)
 
 
 def _admin(cluster: KafkaCluster) -> closing[KafkaAdminClient]:
@@ -164,4 +208,10 @@ ACTIONS: dict[str, Callable[[KafkaCluster, Draw, RunFolder], None]] = {
     draws.QUOTA: _limit_clients,
     draws.PAUSES: _pause_repeatedly,
     draws.NARROW: _narrow_link,
+    draws.OUTAGE: _pause_during_outage,
+    draws.LINKS: _return_links_in_turn,
+    draws.SHARED_PAUSE: _resume_in_turn,
+    draws.LEADER_PAUSE: _pause_leader,
+    draws.CONTROLLER_PAUSE: _pause_controller,
+    draws.CONTROLLER_CRASH: _crash_controller,
 }

@@ -5,12 +5,14 @@ from __future__ import annotations
 import json
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
+from typing import Any
 
 from harness.common.atomic_files import write_aside
-from harness.common.errors import Exit
+from harness.common.errors import Exit, usage_error
 from harness.common.markdown import table
 from harness.differential.draws import Draw
-from harness.differential.margins import Finding, compare
+from harness.differential.margins import Finding, Noise, compare, noise_of
+from harness.differential.tables import Comparison, margin_table, ratio_table, ratios
 
 SIGNATURES = {"differential.json": r'(?s)"baseline": .*"draws": ', "differential.md": r"\d+ of \d+ draws played"}
 OK, WORSE, UNKNOWN = "ok", "worse", "unknown"
@@ -50,9 +52,10 @@ class Outcome:
 
     draw: Draw
     attempts: list[Attempt]
+    noise: Noise = field(default_factory=dict)
 
     def findings(self) -> list[list[Finding]]:
-        return [compare(self.draw, one.candidate.figures, one.baseline.figures) for one in self.attempts]
+        return [compare(self.draw, one.candidate.figures, one.baseline.figures, self.noise) for one in self.attempts]
 
     @property
     def needs_repeat(self) -> bool:
@@ -75,6 +78,72 @@ class Outcome:
             for text in (*findings, *attempt.problems())
         ]
 
+    def comparisons(self) -> list[Comparison]:
+        return [
+            Comparison(
+                f"{self.draw.number}{', repeat' * (index > 0)}",
+                attempt.candidate.figures,
+                attempt.baseline.figures,
+                {finding.figure for finding in findings},
+            )
+            for index, (attempt, findings) in enumerate(zip(self.attempts, self.findings(), strict=True))
+        ]
+
+    def as_json(self) -> dict[str, Any]:
+        attempts = [
+            asdict(one) | {"ratios": ratios(one.candidate.figures, one.baseline.figures)} for one in self.attempts
+        ]
+        return {"draw": asdict(self.draw), "attempts": attempts, "verdict": self.verdict, "details": self.details()}
+
+
+@dataclass
+class Control:
+    """Draws that the baseline has played against itself. They show how much two sides differ by chance."""
+
+    attempts: dict[Draw, Attempt] = field(default_factory=dict)
+
+    @classmethod
+    def read(cls, folder: Path, baseline: str) -> Control:
+        """The control of an earlier campaign against the same build. Raises RackspanError (exit code 2)."""
+        file = folder / "differential.json"
+        what, do = f"cannot use the control in {file}", "name the --out of an earlier campaign, or leave out --control"
+        try:
+            stored = json.loads(file.read_text(encoding="utf-8"))
+            build, control = stored["baseline"], cls(dict(map(_stored_attempt, stored.get("control", ()))))
+            noise = control.noise
+        except OSError as e:
+            raise usage_error(what, observed=str(e.strerror), do=do) from e
+        except (ValueError, KeyError, TypeError, AttributeError) as e:
+            raise usage_error(what, observed="it is not the result of a campaign", do=do) from e
+        if not noise:
+            raise usage_error(what, observed="that campaign has no control, or one of too few draws", do=do)
+        if build != baseline:
+            raise usage_error(what, observed=f"its baseline is {build}, not {baseline}", do=do)
+        return control
+
+    @property
+    def noise(self) -> Noise:
+        usable = {draw: one for draw, one in self.attempts.items() if not one.problems()}
+        return noise_of({draw: (one.candidate.figures, one.baseline.figures) for draw, one in usable.items()})
+
+    def as_json(self) -> list[dict[str, Any]]:
+        return [{"draw": asdict(draw), **asdict(attempt)} for draw, attempt in self.attempts.items()]
+
+    def report(self) -> str:
+        played = sorted(self.attempts.items(), key=lambda item: item[0].number)
+        if not played:
+            return "No control was played."
+        rows = [Comparison(str(draw.number), one.candidate.figures, one.baseline.figures) for draw, one in played]
+        unused = "".join(f"\n\nDraw {d.number} is not used: {text}" for d, one in played for text in one.problems()[:1])
+        return f"The baseline against itself, seed {played[0][0].seed}.\n\n{ratio_table(rows)}{unused}"
+
+
+def _stored_attempt(stored: dict[str, Any]) -> tuple[Draw, Attempt]:
+    def frozen(name: str) -> dict[str, Any]:
+        return {key: tuple(value) if isinstance(value, list) else value for key, value in stored[name].items()}
+
+    return Draw(**frozen("draw")), Attempt(Played(**frozen("candidate")), Played(**frozen("baseline")))
+
 
 @dataclass
 class Campaign:
@@ -85,6 +154,7 @@ class Campaign:
     baseline: str
     planned: int
     outcomes: list[Outcome] = field(default_factory=list)
+    control: Control = field(default_factory=Control)
 
     @property
     def exit_code(self) -> Exit:
@@ -95,13 +165,31 @@ class Campaign:
         verdicts = [outcome.verdict for outcome in self.outcomes]
         counts = ", ".join(f"{verdicts.count(verdict)} {verdict}" for verdict in (OK, WORSE, UNKNOWN))
         builds = f"{self.candidate} against {self.baseline}, seed {self.seed}"
-        return f"{builds}.\n{len(verdicts)} of {self.planned} draws played: {counts}."
+        repeated = sorted(one.draw.number for one in self.outcomes if len(one.attempts) > 1)
+        repeats = f"Repeated on fresh clusters: {', '.join(map(str, repeated)) or 'none'}."
+        kinds = " and ".join(sorted(self.control.noise))
+        margins = f"A control sets the margins of {kinds}." if kinds else "Without a control, the widest margins apply."
+        return f"{builds}.\n{len(verdicts)} of {self.planned} draws played: {counts}.\n{repeats} {margins}"
 
     def write(self, out: Path) -> None:
         ordered = sorted(self.outcomes, key=lambda outcome: outcome.draw.number)
-        draws = [asdict(one) | {"verdict": one.verdict, "details": one.details()} for one in ordered]
-        head = {name: value for name, value in vars(self).items() if name != "outcomes"}
-        write_aside(out / "differential.json", json.dumps(head | {"draws": draws}, indent=1) + "\n")
+        head = {"seed": self.seed, "candidate": self.candidate, "baseline": self.baseline, "planned": self.planned}
+        played = {"draws": [one.as_json() for one in ordered], "control": self.control.as_json()}
+        write_aside(
+            out / "differential.json", json.dumps(head | {"noise": self.control.noise} | played, indent=1) + "\n"
+        )
         rows = [(one.draw.number, one.draw, one.verdict, "; ".join(one.details())) for one in ordered]
-        listing = table(("Draw", "Workload and operations", "Verdict", "Findings"), rows)
-        write_aside(out / "differential.md", f"# Differential campaign\n\n{self.summary()}\n\n{listing}\n")
+        parts = (
+            "# Differential campaign",
+            self.summary(),
+            table(("Draw", "Workload and operations", "Verdict", "Findings"), rows),
+            "## Ratios",
+            "The candidate's figure divided by the baseline's. Lower is better, except for MB/s. Bold is a miss.",
+            ratio_table([comparison for one in ordered for comparison in one.comparisons()]),
+            "## Margins",
+            "The greatest factor between the two sides of the control, and the limit that follows from it.",
+            margin_table(self.control.noise),
+            "## Control",
+            self.control.report(),
+        )
+        write_aside(out / "differential.md", "\n\n".join(parts) + "\n")

@@ -24,6 +24,7 @@ from harness.run_folder.run_folder import RunFolder
 
 USER = "client"
 MAIN, SMALL, QUIET, TENANT, COMPACTED = "main", "small", "quiet", "tenant", "compacted"
+TRANSACTIONAL = "transactional"
 BACKLOG_BYTES = 12 << 20  # that a saturating producer keeps unanswered
 _REPLICAS = ([1, 2, 3], [2, 3, 1], [3, 1, 2])
 _IDEMPOTENT = {"enable.idempotence": True}
@@ -163,5 +164,5 @@ def _java_producers(cluster: KafkaCluster, draw: Draw) -> list[Produce]:
         own |= {"buffer.memory": str(BACKLOG_BYTES)} if draw.saturates else {}
         producers.append(replace(plain, rate=draw.rate, size=draw.size, properties=settings | own))
     if "transactions" in draw.extras:
-        producers.append(replace(plain, producer="transactional", rate=20, transaction_records=10, abort_every=3))
+        producers.append(replace(plain, producer=TRANSACTIONAL, rate=20, transaction_records=10, abort_every=3))
     return producers

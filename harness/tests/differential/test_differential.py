@@ -43,8 +43,9 @@ def test_thirty_draws_cover_every_workload_and_operation(first: int) -> None:
         assert {extra for draw in block for extra in draw.extras} == set(draws.EXTRAS)
         assert {name for draw in block for name in draw.operations} == set(draws.OPERATIONS) == set(ACTIONS)
         pairs = {(draw.client, name) for draw in block for name in draw.operations or [""]}
-        assert pairs >= set(product(draws.CLIENTS, {"", *ACTIONS} - {draws.RESTART}))
-        assert not any(draw.saturates for draw in block if draws.RESTART in draw.operations)
+        assert pairs >= set(product(draws.CLIENTS, {"", *ACTIONS} - {draws.RESTART, *draws.EVENTS}))
+        assert not any(draw.saturates for draw in block if {draws.RESTART, draws.OUTAGE} & set(draw.operations))
+        assert all(sum(event in draw.operations[1:] for draw in block) == 2 for event in draws.EVENTS)
 
 
 def test_a_seed_keeps_its_draws() -> None:
@@ -57,6 +58,16 @@ def test_under_replication_counts_only_during_the_load() -> None:
         {"t_ns": t * S, "isr_size": isr, "replicas": 3} for t, isr in [(0, 2), (11, 3), (14, 2), (16, 3), (19, 1)]
     ]
     assert measures.under_replicated(states, 10 * S, 20 * S) == 1 + 2 + 1
+
+
+def test_a_leader_that_returns_has_changed_twice() -> None:
+    states = [{"t_ns": t * S, "leader": leader} for t, leader in [(0, 3), (5, 1), (11, 1), (12, 2), (13, 2), (14, 1)]]
+    assert measures.leader_changes(states, 10 * S) == 2
+
+
+def test_a_transactional_record_also_waits_for_the_previous_commit() -> None:
+    ack = {"producer": "transactional", "result": "OK", "due_ns": 11 * S, "sent_ns": 23 * S, "done_ns": 24 * S}
+    assert measures.speed([ack], [], PLAIN, 10 * S, 20 * S)["transactional median s"] == 13
 
 
 @pytest.mark.parametrize(
@@ -99,12 +110,14 @@ def test_a_record_that_waits_past_the_load_adds_latency_but_no_throughput() -> N
         ("duplicated batches", (draws.MOVES,), 1, 5, 6),
         ("under-replicated s", (), 0, 2, 3),
         ("under-replicated s", (draws.PAUSES,), 0, 6, 10),
+        ("under-replicated s", (draws.NARROW,), 0, 2, 3),
+        ("leader changes", (draws.LINKS,), 0, 0, 1),
         ("live heap MB", (), 100, 140, 160),
         ("MB/s", (), 4, 40, 1.9),
     ],
 )
 def test_margins(figure: str, operations: tuple[str, ...], baseline: float, passes: float, fails: float) -> None:
-    draw = replace(PLAIN, operations=operations)
+    draw = replace(PLAIN, load="saturating", operations=operations)
     assert not compare(draw, {figure: passes}, {figure: baseline})
     assert [finding.figure for finding in compare(draw, {figure: fails}, {figure: baseline})] == [figure]
 
@@ -151,6 +164,7 @@ def test_draws_are_numbers_and_ranges() -> None:
     ("arguments", "named"),
     [
         ("--draws 3", "--against"),
+        ("--control earlier", "--against"),
         ("--against stock --draws 0", "--draws"),
         ("--against stock --draws 5-2", "5-2"),
         ("--against stock --cycles 3", "--cycles"),

@@ -33,7 +33,7 @@ def test_a_candidate_that_rejects_large_records_is_worse(tmp_path: Path, monkeyp
     assert done.exit_code == Exit.FAILED
     assert played.candidate.figures["failed records"] > played.baseline.figures["failed records"] == 0
     for side in (played.candidate, played.baseline):
-        assert side.figures.keys() >= margins(draw).keys() - {"MB/s"}
+        assert side.figures.keys() >= margins(draw).keys() - {"MB/s", "transactional median s"}
         assert side.figures["acknowledged records"] > 0 < side.figures["live heap MB"]
         assert side.figures["lost records"] == side.figures["other anomalies"] == 0
         assert (tmp_path / "runs" / side.run / "logs" / "a1" / "server.log").is_file()
