@@ -60,6 +60,7 @@ def test_each_distribution_knows_its_own_settings() -> None:
         "broker.early.fencing.enable",
         "broker.early.fencing.timeout.ms",
         "leader.isolation.handover.enable",
+        "transaction.pipelining.enable",
     }
     assert not stock.keys() - ours.keys()
     assert ours["min.insync.racks"] == stock["min.insync.replicas"] == "cluster-wide"

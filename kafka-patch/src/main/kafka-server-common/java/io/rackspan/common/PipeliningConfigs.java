@@ -3,13 +3,14 @@ package io.rackspan.common;
 
 import org.apache.kafka.common.config.ConfigDef;
 
-/** The broker settings of read-ahead and fetch streams. */
+/** The broker settings of read-ahead, fetch streams and pipelined transactions. */
 public final class PipeliningConfigs {
 
     public static final String READ_AHEAD_ENABLE = "produce.read.ahead.enable";
     public static final String READ_AHEAD_NON_IDEMPOTENT_ENABLE = "produce.read.ahead.non.idempotent.enable";
     public static final String FETCH_STREAM_ENABLE = "replica.fetch.stream.enable";
     public static final String FETCH_STREAM_MIN_RTT_MS = "replica.fetch.stream.min.rtt.ms";
+    public static final String TRANSACTION_PIPELINING_ENABLE = "transaction.pipelining.enable";
 
     private static final String SCOPE =
         " It applies from level 3 of <code>rackspan.version</code>, where <code>min.insync.racks</code> is above 1.";
@@ -26,7 +27,12 @@ public final class PipeliningConfigs {
             "sent at once. Both brokers must enable it, and <code>replica.fetch.min.bytes</code> must be 1." + SCOPE)
         .define(FETCH_STREAM_MIN_RTT_MS, ConfigDef.Type.INT, 4, ConfigDef.Range.atLeast(0), ConfigDef.Importance.LOW,
             "The round-trip time to a leader from which a follower uses a fetch stream. It returns to ordinary " +
-            "fetches below half of this time. See <code>" + FETCH_STREAM_ENABLE + "</code>.");
+            "fetches below half of this time. See <code>" + FETCH_STREAM_ENABLE + "</code>.")
+        .define(TRANSACTION_PIPELINING_ENABLE, ConfigDef.Type.BOOLEAN, true, ConfigDef.Importance.LOW,
+            "Whether the transaction coordinator accepts the next change of a transaction while the previous one is " +
+            "being replicated, and combines markers. Leaders then also retry adding a partition sooner and for up to " +
+            "a second, unless <code>add.partitions.to.txn.retry.backoff.ms</code> or its maximum is set. It applies " +
+            "from level 3 of <code>rackspan.version</code>, once any topic requires several racks.");
 
     private PipeliningConfigs() {
     }
