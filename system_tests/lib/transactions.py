@@ -1,4 +1,4 @@
-"""A librdkafka producer that commits and aborts transactions with group offsets, and the check of their outcomes."""
+"""Transactions of librdkafka: single ones, a running series with group offsets, and checks of their outcomes."""
 
 from __future__ import annotations
 
@@ -10,10 +10,47 @@ from typing import Self
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
 from harness.common.wait import Pending, wait_for
+from harness.ducktape_support.kafka_service import KafkaRacks
+from harness.ducktape_support.steered_service import Row
 from system_tests.lib import expect
+from system_tests.lib.base import RackTest
 
 SECONDS = 120.0
+TRANSACTION_LOG = "__transaction_state"
+LONGEST_TIMEOUT = {"transaction.timeout.ms": "900000"}  # the default of transaction.max.timeout.ms
 _KEYS = 11
+
+
+def begun(kafka: KafkaRacks, name: str, *topics: str) -> Producer:
+    """A producer whose open transaction has one acknowledged record in each topic. Raises KafkaException."""
+    producer = Producer(
+        {"bootstrap.servers": kafka.bootstrap, "transactional.id": name, "log_level": 0, **LONGEST_TIMEOUT}
+    )
+    producer.init_transactions(SECONDS)
+    producer.begin_transaction()
+    for topic in topics:
+        producer.produce(topic, b"value")
+    assert producer.flush(SECONDS) == 0, "not acknowledged"
+    return producer
+
+
+def ended(producer: Producer, seconds: float) -> str:
+    """The error of a commit, "" if there is none. After "_TIMED_OUT", another call continues the same commit."""
+    try:
+        producer.commit_transaction(seconds)
+    except KafkaException as e:
+        return str(e.args[0].name())
+    return ""
+
+
+def expect_committed(test: RackTest, kafka: KafkaRacks, topic: str, records: int) -> list[Row]:
+    """Waits until a transactional consumer sees that many records, asserts that it sees no more, and returns them."""
+    expect.arrives(
+        f"{records} records in {topic}", lambda: len(test.read(kafka, topic, committed=True)) >= records, SECONDS
+    )
+    rows = test.read(kafka, topic, committed=True)
+    assert len(rows) == records, f"{len(rows)} committed records in {topic}, not {records}"
+    return rows
 
 
 class Transactions:

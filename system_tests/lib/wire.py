@@ -14,7 +14,7 @@ from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.security import password, trust_file
 
 MIN_REPLICAS_TAG, MIN_RACKS_TAG = 10000, 10001
-_PRODUCE, _METADATA, _SASL_HANDSHAKE, _SASL_AUTHENTICATE = 0, 3, 17, 36
+_PRODUCE, _METADATA, _SASL_HANDSHAKE, _WRITE_TXN_MARKERS, _SASL_AUTHENTICATE = 0, 3, 17, 27, 36
 _CORRELATION = 7
 _SECONDS = 30
 _NOWHERE = b"nowhere"
@@ -80,6 +80,28 @@ def produce_sequence(endpoint: str, topic: str, producer_id: int, sequence: int)
         r = _Reader(_ask(s, _PRODUCE, 9, body, flexible=True))
     assert (r.varint(), r.text(), r.varint(), r.number("i")) == (2, topic.encode(), 2, 0), "another partition"
     return r.number("h"), r.number("q")
+
+
+def abort_markers(endpoint: str, topics: list[str]) -> dict[str, int]:
+    """Sends one request with a producer's abort marker for partition 0 of each topic. Returns the error codes.
+
+    Raises TimeoutError without a response.
+    """
+    body = varint(len(topics) + 1)
+    for producer_id, topic in enumerate(topics):
+        partitions = b"\2" + _compact(topic.encode()) + b"\2" + struct.pack(">i", 0) + b"\0"
+        body += struct.pack(">qh?", producer_id, 0, False) + partitions + struct.pack(">i", 0) + b"\0"
+    address, _, port = endpoint.partition(":")
+    with socket.create_connection((address, int(port)), _SECONDS) as s:
+        r = _Reader(_ask(s, _WRITE_TXN_MARKERS, 1, body + b"\0", flexible=True))
+    errors = {}
+    for _marker in range(r.varint() - 1):
+        r.number("q"), r.varint()  # producer id, number of topics
+        name = r.text().decode()
+        r.varint(), r.number("i")  # number of partitions, index
+        errors[name] = r.number("h")
+        r.fields(), r.fields(), r.fields()
+    return errors
 
 
 def _ask(s: socket.socket, key: int, version: int, body: bytes, *, flexible: bool = False) -> bytes:

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import time
 
-from confluent_kafka import KafkaException, Producer
+from confluent_kafka import KafkaError, Producer
 
 from harness.common.wait import Pending, pause, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.rack import rack_down
-from system_tests.lib import expect
+from system_tests.lib import expect, wire
 from system_tests.lib.acks import CALM
 from system_tests.lib.base import RackTest
+from system_tests.lib.transactions import begun, ended
 
 INTERNAL = {
     "transaction.state.log.replication.factor": 2,
@@ -73,6 +74,13 @@ class Markers(RackTest):
             expect.arrives("the record", lambda: self.read(kafka, "offline", committed=True), SECONDS)
             assert len(self.read(kafka, "offline", committed=True)) == 1
 
+    def test_a_request_whose_last_marker_has_no_replica_is_answered(self) -> None:
+        """Stock Kafka sends no response if the earlier markers are already written, as with a single replica."""
+        with self.racks(self.spec("a:1")) as kafka:
+            self.topics(kafka).create("here", [[1]])
+            errors = wire.abort_markers(kafka.bootstrap, ["here", "deleted"])
+            assert errors == {"here": 0, "deleted": KafkaError.UNKNOWN_TOPIC_OR_PART}, errors
+
 
 def has_no_leader(client: Producer, topic: str) -> bool:
     """True if a broker reports that the topic's partition has no leader."""
@@ -82,26 +90,6 @@ def has_no_leader(client: Producer, topic: str) -> bool:
 def refused(kafka: KafkaRacks) -> int:
     """Requests with markers that were refused since the test began."""
     return sum(kafka.errors(MARKERS).values())
-
-
-def begun(kafka: KafkaRacks, name: str, topic: str) -> Producer:
-    """A transactional producer with one acknowledged record in a transaction. Raises KafkaException."""
-    settings = {"bootstrap.servers": kafka.bootstrap, "transactional.id": name, "log_level": 0}
-    producer = Producer(settings)
-    producer.init_transactions(SECONDS)
-    producer.begin_transaction()
-    producer.produce(topic, b"value")
-    assert producer.flush(SECONDS) == 0, "not acknowledged"
-    return producer
-
-
-def ended(producer: Producer, seconds: float) -> str:
-    """The error of a commit, "" if there is none."""
-    try:
-        producer.commit_transaction(seconds)
-    except KafkaException as e:
-        return str(e.args[0].name())
-    return ""
 
 
 def transact(kafka: KafkaRacks, name: str, topic: str) -> bool:

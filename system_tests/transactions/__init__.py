@@ -1,0 +1,1 @@
+"""Transactions: pipelining, rollbacks with open ones, and commits during a degrade."""

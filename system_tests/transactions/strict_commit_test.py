@@ -1,0 +1,69 @@
+"""A degrade of the transaction log does not weaken commits on topics that are not degraded."""
+
+from __future__ import annotations
+
+from confluent_kafka import Producer
+
+from harness.common.wait import wait_for
+from harness.ducktape_support.kafka_service import KafkaRacks
+from harness.faults.rack import rack_down
+from harness.spec.profiles import TIMEOUTS_ONLY
+from system_tests.lib.base import PATIENT, RackTest
+from system_tests.lib.kafka_racks import ask
+from system_tests.lib.outages import TWO_SITES
+from system_tests.lib.transactions import SECONDS, TRANSACTION_LOG, begun, ended, expect_committed
+
+REJECTIONS = "kafka_server_ReplicaManager_StrictCommitRejectionsPerSec_total"
+SETTINGS = {**PATIENT, **TIMEOUTS_ONLY, "transaction.state.log.num.partitions": 1}
+WAITING = "_TIMED_OUT"
+OBSERVED_S = 3.0  # many retries of the client
+
+
+class StrictCommit(RackTest):
+    """Two sites. Broker 1 leads everything, and `clicks` is degraded together with the transaction log."""
+
+    def test_a_commit_waits_for_the_racks_of_its_strictest_topic(self) -> None:
+        """That includes a commit that was appended while the lost site still counted as in sync."""
+        with self.racks(self.spec("a:1,b:1", settings=SETTINGS), shared=False) as kafka:
+            topics = self.topics(kafka)
+            topics.create(TRANSACTION_LOG, [[1, 2]], cleanup_policy="compact", **TWO_SITES)
+            for topic in ("clicks", "payments", "orders"):
+                topics.create(topic, [[1, 2]], **TWO_SITES)
+            degrade(kafka, "clicks", TRANSACTION_LOG)
+            assert not ended(begun(kafka, "healthy", "payments"), SECONDS), "both sites are in sync"
+            assert kafka.metric(REJECTIONS) == 0
+
+            in_flight, aborted = begun(kafka, "in-flight", "payments"), begun(kafka, "aborted", "payments")
+            mixed, orders = begun(kafka, "mixed", "clicks", "payments"), begun(kafka, "orders", "orders")
+            with rack_down(kafka.kafka, "b", events=self.run):
+                assert ended(in_flight, 1) == WAITING
+                kafka.wait_in_sync(TRANSACTION_LOG, {1}, SECONDS)
+                assert not ended(begun(kafka, "degraded", "clicks"), SECONDS), "a degraded topic must commit"
+                aborted.abort_transaction(SECONDS)
+                expect_waiting(in_flight, mixed, orders)
+                assert kafka.metric(REJECTIONS) > 0
+                assert kafka.logged("a1", r"includes topics that require more: \[payments\]")
+
+                degrade(kafka, "orders")
+                assert not ended(orders, SECONDS), "the commit must follow the degrade of its topic"
+                expect_committed(self, kafka, "orders", 1)
+
+            for producer in (in_flight, mixed):
+                assert not ended(producer, SECONDS), "the commit must follow the return of the site"
+            expect_committed(self, kafka, "payments", 3)
+            expect_committed(self, kafka, "clicks", 2)
+
+
+def degrade(kafka: KafkaRacks, *topics: str) -> None:
+    """Lowers the topics to one rack, and waits until broker 1 applies that."""
+    gauge = "kafka_server_ReplicaManager_DegradedMinRackIsrPartitionCount"
+    before = kafka.metric(gauge)
+    code, answer = ask(kafka, "degrade", *topics, "--to", "1", "--for", "1h", "--reason", "site b is unreliable")
+    assert code == 0, answer
+    wait_for("the degrade", lambda: kafka.metric(gauge) == before + len(topics), SECONDS)
+
+
+def expect_waiting(*producers: Producer) -> None:
+    """Asserts that none of the commits is acknowledged."""
+    errors = [ended(producer, OBSERVED_S) for producer in producers]
+    assert errors == [WAITING] * len(producers), f"a commit was acknowledged in one site, or failed: {errors}"
