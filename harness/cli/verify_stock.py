@@ -99,7 +99,9 @@ def verify_stock(
     form: FormatOption = Format.TABLE,
     pipelining: Annotated[
         bool,
-        typer.Option("--pipelining", help="Use read-ahead and fetch streams for all topics of the test clusters."),
+        typer.Option(
+            "--pipelining", help="Use read-ahead, fetch streams and pipelined transactions in the test clusters."
+        ),
     ] = False,
     stock_on_failure: Annotated[
         bool,
@@ -197,6 +199,6 @@ def _report(result: Table, form: Format, pipelining: bool) -> None:
     if pipelining and not any(row.used for row in result.classes):
         raise RackspanError(
             "--pipelining had no effect",
-            observed="no test used read-ahead or a fetch stream",
+            observed="no test used read-ahead, a fetch stream or a pipelined transaction",
             do="pass classes that write to a cluster, or --tier full",
         )

@@ -1,6 +1,6 @@
-"""Read-ahead and fetch streams in Kafka's own tests.
+"""Read-ahead, fetch streams and pipelined transactions in Kafka's own tests.
 
-Both need a topic that requires two racks. Streams also need a distant leader, and read-ahead an idempotent producer.
+All need a topic that requires two racks. Streams also need a distant leader, and read-ahead an idempotent producer.
 A jar in front of the distribution's drops these conditions and records what a test has used.
 """
 
@@ -13,7 +13,7 @@ from harness.upstream_tests.front_jar import front_jar
 from harness.upstream_tests.junit import USED_FOLDER
 
 PIPELINING_LEVEL = 3
-READ_AHEAD, STREAMS = "read-ahead", "streams"
+READ_AHEAD, STREAMS, TRANSACTIONS = "read-ahead", "streams", "transactions"
 
 _SOURCES = Path("kafka-patch/src/main/kafka_2.13/java/io/rackspan")
 _ANY_TOPIC = {"rules.minRacks(partition.topic()) > 1": "true"}
@@ -34,6 +34,8 @@ def pipelining_jar(libs: Path, jar: Path) -> Path:
             "config.getInt(PipeliningConfigs.FETCH_STREAM_MIN_RTT_MS)": "0",
             "return accepted;": f"if (withRecords > 0) {_record_use(STREAMS)} return accepted;",
         },
+        sources / "transaction/TransactionPipelining.java": {"rules.requiresRacks()": "true"},
+        sources / "transaction/EarlyAppends.java": {"rate.mark();": f"rate.mark(); {_record_use(TRANSACTIONS)}"},
     }
     return front_jar(edits, libs, jar, "--pipelining")
 
