@@ -32,8 +32,8 @@ def main(argv: list[str] | None = None) -> int:
         nargs="+",
         type=location,
         metavar="RUN",
-        help="run folder, a path or a URL; or a file with the output of kafka-producer-perf-test.sh or a result of the "
-        "OpenMessaging Benchmark, or a folder of such files",
+        help="run folder, a path or a URL; or a file with the output of kafka-producer-perf-test.sh or "
+        "kafka-consumer-perf-test.sh, a result of the OpenMessaging Benchmark, or a folder of such files",
     )
     report.add_argument(
         "--out", required=True, type=location, help="folder for report.html, report.json, tables, counts"

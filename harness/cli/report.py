@@ -55,7 +55,8 @@ def report(
         typer.Argument(
             metavar="FOLDER",
             help="Run folders, as paths or URLs (s3a://BUCKET/FOLDER). Or files to compare with the first one: the "
-            "output of kafka-producer-perf-test.sh, JSON results of the OpenMessaging Benchmark, or folders of them.",
+            "output of kafka-producer-perf-test.sh or kafka-consumer-perf-test.sh, JSON results of the OpenMessaging "
+            "Benchmark, or folders of them.",
             show_default="the newest benchmark or campaign",
         ),
     ] = None,

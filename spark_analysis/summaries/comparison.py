@@ -9,12 +9,12 @@ from typing import Any
 
 from spark_analysis.summaries.perf_test import FAILED_RECORDS
 from spark_analysis.summaries.repeats import Setup, grouped
-from spark_analysis.summaries.summary import MEASURES, OPENMESSAGING, PERF_TEST, Summary, number
+from spark_analysis.summaries.summary import CONSUMER_PERF_TEST, MEASURES, OPENMESSAGING, PERF_TEST, Summary, number
 
 _LIMITS = (
     "Whether a difference is real. Each file is one run, without alternating rounds or a control, so there is no "
     "confidence interval and no verdict. Repeat each setting to see how much it varies.",
-    "Whether acknowledged records were lost or duplicated. Neither tool compares them with the topic's contents.",
+    "Whether acknowledged records were lost or duplicated. None of the tools compares them with the topic's contents.",
     "Whether the runs are alike. The files record neither acks, the cluster's settings nor the load on the machines.",
     "Percentiles over several runs or producers. Percentiles cannot be added or averaged, so repeats show the median "
     "and the range of their runs' figures.",
@@ -26,6 +26,12 @@ _LIMITS_OF_TOOL = {
         "With --throughput -1, its latency is mostly time spent in the producer's buffer.",
         f"Differences below 1 ms. {PERF_TEST} measures whole milliseconds, and computes percentiles from a sample of "
         "the records in runs of a million or more.",
+    ),
+    CONSUMER_PERF_TEST: (
+        f"The latency of records. {CONSUMER_PERF_TEST} measures only throughput.",
+        "Whether the records came from the page cache, from disk or from a running producer.",
+        "The end of a run with --show-detailed-stats. The tool then prints no total, so the figures end with the last "
+        "complete interval.",
     ),
     OPENMESSAGING: (
         f"The latency of failed records. The {OPENMESSAGING} leaves them out, so a run with errors can look faster.",
@@ -48,11 +54,12 @@ def build(runs: Sequence[Summary], ignored: Sequence[str] = ()) -> dict[str, Any
     pairs = [(run, baselines[run.tool]) for run in typical if run is not baselines[run.tool]]
     compared = {run.tool for run, _ in pairs}
     warnings = [f"{run.name}: {text}" for run in runs for text in _warnings(run)]
-    warnings += [text for run, baseline in pairs for text in _unlike(run, baseline)]
+    warnings += [text for run, baseline in pairs if not run.is_consumer for text in _unlike(run, baseline)]
+    warnings += _unlike_records([run for run in runs if run.is_consumer])
     if ignored:
         warnings.append(f"{len(ignored)} file(s) without results were ignored, starting with {', '.join(ignored[:5])}.")
     if len(baselines) > 1:
-        warnings.append("The two tools measure latency differently, so runs of different tools have no ratio.")
+        warnings.append("The tools measure differently, so runs of different tools have no ratio.")
     return {
         "kind": "summaries",
         "headline": [_compared(*pair) for pair in pairs] + [_alone(run) for run in typical if run.tool not in compared],
@@ -66,8 +73,12 @@ def build(runs: Sequence[Summary], ignored: Sequence[str] = ()) -> dict[str, Any
 
 def _setup(setup: Setup) -> dict[str, Any]:
     values = {name: [run.latency_ms[name] for run in setup.runs] for name in setup.typical.latency_ms}
+    rates = [run.records_per_s for run in setup.runs]
     return {
         "name": setup.typical.name,
+        "tool": setup.typical.tool,
+        "records_per_s": setup.typical.records_per_s,
+        "range_records_per_s": [min(rates), max(rates)],
         "runs": [run.name for run in setup.runs],
         "latency_ms": setup.typical.latency_ms,
         "range_ms": {name: [min(each), max(each)] for name, each in values.items()},
@@ -79,10 +90,22 @@ def _p99(run: Summary) -> str:
 
 
 def _alone(run: Summary) -> str:
+    if run.is_consumer:
+        return f"The consumer read {number(run.records_per_s)} records/s in {run.name}{_while_fetching(run)}."
     return f"p99 latency is {_p99(run)} in {run.name}, at {number(run.records_per_s)} records/s."
 
 
+def _while_fetching(*runs: Summary) -> str:
+    rates = [number(run.fetch_records_per_s) for run in runs if run.fetch_records_per_s]
+    return f" ({' and '.join(rates)} without the time to join the group)" if len(rates) == len(runs) else ""
+
+
 def _compared(run: Summary, baseline: Summary) -> str:
+    if run.is_consumer:
+        return (
+            f"The consumer read {number(run.records_per_s)} records/s in {run.name}, compared with "
+            f"{number(baseline.records_per_s)} in {baseline.name}{_while_fetching(run, baseline)}."
+        )
     return (
         f"p99 latency is {_p99(run)} in {run.name}, compared with {_p99(baseline)} in {baseline.name}, "
         f"at {number(run.records_per_s)} and {number(baseline.records_per_s)} records/s."
@@ -97,13 +120,17 @@ def _ratios(run: Summary, baseline: Summary) -> dict[str, Any]:
 
     return {
         "name": run.name,
+        "tool": run.tool,
         "baseline": baseline.name,
         "records_per_s": ratio(run.records_per_s, baseline.records_per_s),
+        "fetch_records_per_s": ratio(run.fetch_records_per_s, baseline.fetch_records_per_s),
         "latency": {name: ratio(run.latency_ms.get(name), baseline.latency_ms.get(name)) for name in MEASURES},
     }
 
 
 def _warnings(run: Summary) -> list[str]:
+    if run.is_consumer:
+        return run.warnings if run.records else ["No record was read.", *run.warnings]
     if not run.latency_ms:
         return ["No latency was measured, because no record was acknowledged.", *run.warnings]
     found = list(run.warnings)
@@ -117,6 +144,20 @@ def _warnings(run: Summary) -> list[str]:
                 "afterwards, so the figures probably include a warm-up."
             )
     return found
+
+
+def _unlike_records(consumers: Sequence[Summary]) -> list[str]:
+    """A warning if consumers read records of different sizes."""
+    sizes = {
+        run.name: run.mib_per_s * 2**20 / run.records_per_s for run in consumers if run.mib_per_s and run.records_per_s
+    }
+    if not sizes or max(sizes.values()) <= _SAME_RATE * min(sizes.values()):
+        return []
+    ends = (
+        f"{number(sizes[name])} bytes in {name}"
+        for name in (min(sizes, key=sizes.__getitem__), max(sizes, key=sizes.__getitem__))
+    )
+    return [f"The average record has {' and '.join(ends)}, which also affects the rate."]
 
 
 def _unlike(run: Summary, baseline: Summary) -> list[str]:

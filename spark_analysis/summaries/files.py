@@ -10,11 +10,18 @@ from pathlib import Path
 
 from spark_analysis.errors import USAGE, AnalysisError
 from spark_analysis.locations import Location
-from spark_analysis.summaries import openmessaging, perf_test, repeats
-from spark_analysis.summaries.summary import OPENMESSAGING, PERF_TEST, Summary, printable, unreadable
+from spark_analysis.summaries import consumer_perf_test, openmessaging, perf_test, repeats
+from spark_analysis.summaries.summary import (
+    CONSUMER_PERF_TEST,
+    OPENMESSAGING,
+    PERF_TEST,
+    Summary,
+    printable,
+    unreadable,
+)
 
 LARGEST_BYTES = 64 << 20
-_DO = f"pass run folders, the output of {PERF_TEST}, or a result file of the {OPENMESSAGING}"
+_DO = f"pass run folders, the output of {PERF_TEST} or {CONSUMER_PERF_TEST}, or a result file of the {OPENMESSAGING}"
 
 
 def summary_files(places: Sequence[Location], ignored: list[str] | None = None) -> list[Path]:
@@ -49,8 +56,10 @@ def read(paths: Sequence[Path]) -> list[Summary]:
     found = []
     for path, pattern in zip(files, patterns, strict=True):
         runs = _read(path, _name(path, files))
-        if len(runs) == 1 and patterns.count(pattern) > 1:  # the runs of one file may each have other settings
-            runs[0].pattern = _name(pattern, patterns, least=2 if pattern.stem == "*" else 1)
+        tools = [run.tool for run in runs]
+        for run in runs:
+            if tools.count(run.tool) == 1 and patterns.count(pattern) > 1:  # several may each have other settings
+                run.pattern = _name(pattern, patterns, least=2 if pattern.stem == "*" else 1)
         found += runs
     return found
 
@@ -76,7 +85,8 @@ def _looks_like_result(file: Path) -> bool:
     with suppress(AnalysisError):
         text = _text(file, file.name) if file.is_file() else ""
         is_perf_test = perf_test.recognises(text) and "ms avg latency" in text
-        return is_perf_test or (openmessaging.recognises(text) and '"publishRate"' in text)
+        is_openmessaging = openmessaging.recognises(text) and '"publishRate"' in text
+        return is_perf_test or is_openmessaging or consumer_perf_test.recognises(text)
     return False
 
 
@@ -96,9 +106,13 @@ def _is_summary(path: Path) -> bool:
 
 def _read(path: Path, name: str) -> list[Summary]:
     text = _text(path, name)
-    # Log lines in JSON may precede the output of the perf test.
-    if perf_test.recognises(text) and "aggregatedPublishLatency" not in text:
-        return perf_test.read(name, text)
+    # Log lines in JSON may precede the output of the perf tests, and a script may write that of both to one file.
+    if "aggregatedPublishLatency" not in text:
+        runs = perf_test.read(name, text) if perf_test.recognises(text) else []
+        if consumer_perf_test.recognises(text):
+            runs += consumer_perf_test.read(f"{name}, consumer" if runs else name, text)
+        if runs:
+            return runs
     if openmessaging.recognises(text):
         return [openmessaging.read(name, text)]
     first = text.strip().partition("\n")[0]

@@ -39,10 +39,11 @@ def patterns(paths: Sequence[Path]) -> list[str]:
 
 
 def grouped(runs: Sequence[Summary]) -> list[Setup]:
-    """The set-ups in the order of their first runs. A run without latencies stays apart."""
+    """The set-ups in the order of their first runs. A run that measured nothing stays apart."""
     groups: dict[object, list[Summary]] = {}
     for number, run in enumerate(runs):
-        key = (run.pattern, run.tool, *map(run.details.get, _SAME)) if run.pattern and run.latency_ms else number
+        measured = run.records if run.is_consumer else run.latency_ms
+        key = (run.pattern, run.tool, *map(run.details.get, _SAME)) if run.pattern and measured else number
         groups.setdefault(key, []).append(run)
     return [Setup(group, _typical(group) if group[1:] else group[0]) for group in groups.values()]
 
@@ -50,10 +51,12 @@ def grouped(runs: Sequence[Summary]) -> list[Setup]:
 def _typical(runs: list[Summary]) -> Summary:
     first = runs[0]
     shared = [name for name in MEASURES if all(name in run.latency_ms for run in runs)]
+    fetch_rates = [run.fetch_records_per_s for run in runs if run.fetch_records_per_s is not None]
     return Summary(
         f"{first.pattern} (median of {len(runs)} runs)",
         first.tool,
         median(run.records_per_s for run in runs),
         {name: median(run.latency_ms[name] for run in runs) for name in shared},
         details={name: first.details[name] for name in _SAME if name in first.details},
+        fetch_records_per_s=median(fetch_rates) if len(fetch_rates) == len(runs) else None,
     )

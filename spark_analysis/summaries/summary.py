@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from spark_analysis.errors import ENVIRONMENT, AnalysisError
 
 PERF_TEST, OPENMESSAGING = "kafka-producer-perf-test.sh", "OpenMessaging Benchmark"
+CONSUMER_PERF_TEST = "kafka-consumer-perf-test.sh"
 MEASURES = ("average", "p50", "p95", "p99", "p99.9", "maximum")
 
 
@@ -27,6 +28,13 @@ class Summary:
     warnings: list[str] = field(default_factory=list)
     # The name that it shares with its repeats; empty without any.
     pattern: str = ""
+    # A consumer's rate without the time in which it joined its group.
+    fetch_records_per_s: float | None = None
+
+    @property
+    def is_consumer(self) -> bool:
+        """True if the run read records and measured only their rate."""
+        return self.tool == CONSUMER_PERF_TEST
 
 
 def printable(text: str, limit: int = 200) -> str:
