@@ -12,7 +12,7 @@ from typing import Any, Literal
 
 from pydantic import Field, model_validator
 
-from harness.benchmark import workload
+from harness.benchmark import openmessaging, workload
 from harness.benchmark.workload import Workload
 from harness.common.errors import RackspanError, usage_error
 from harness.common.validation import Strict, unknown, validated
@@ -123,7 +123,7 @@ def load(name: str, model: type[Workload] = Workload) -> Campaign:
 
     Raises RackspanError (exit code 2).
     """
-    path, data = workload.document(name)
+    path, data = _document(name, model)
     if not isinstance(data, dict) or "parts" not in data:
         only = workload.checked(data, str(path), model)
         return Campaign(only.name, (only,))
@@ -139,6 +139,11 @@ def load(name: str, model: type[Workload] = Workload) -> Campaign:
     return Campaign(file.name, tuple(one for times, one in parts for _ in range(times)))
 
 
+def _document(name: str, model: type[Workload]) -> tuple[Path, object]:
+    path, data = workload.document(name)
+    return path, openmessaging.translated(path, data, existing=model is not Workload)
+
+
 def _part(campaign: Path, written: dict[str, Any], number: int, part: Part, model: type[Workload]) -> AnyPart:
     where = f"parts.{number} of {campaign}"
     place = place_of(written, ["parts", number])
@@ -149,7 +154,7 @@ def _part(campaign: Path, written: dict[str, Any], number: int, part: Part, mode
     if part.scenario is not None:
         return Scorecard() if part.scenario == "scorecard" else Outage(part.scenario)
     by_path = workload.is_yaml(Path(part.workload))
-    path, data = workload.document(str(campaign.parent / part.workload) if by_path else part.workload)
+    path, data = _document(str(campaign.parent / part.workload) if by_path else part.workload, model)
     if isinstance(data, dict) and "parts" in data:
         raise usage_error(
             f"{where} is not valid", observed=f"{line}{path.name} is a campaign itself", do="list its workloads instead"
