@@ -10,7 +10,7 @@ from kafka import errors
 from harness.admin.reassignment import lead, reassign
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
-from harness.recording.metrics import total
+from harness.recording.metrics import scrape, total
 from harness.recording.segment_files import segments
 from harness.recording.segments import stored
 from harness.spec.cluster_spec import ClusterSpec
@@ -27,6 +27,11 @@ READ_AHEADS = "kafka_server_ReplicaManager_ProduceReadAheadsPerSec_total"
 SECONDS = 120.0
 RETAINED_BATCHES = 20
 PRODUCER_ID = 4711
+QUOTA = 15_000  # bytes per second
+RECORD_BYTES = 1000
+# Kafka measures a client's rate over at least ten seconds, so that many requests cannot exceed the quota. The headers
+# of a request take less than 200 bytes.
+WITHIN_QUOTA = 10 * QUOTA // (RECORD_BYTES + 200)
 
 
 class Streams(RackTest):
@@ -152,35 +157,39 @@ class Streams(RackTest):
 
     @needs_networks
     def test_a_throttled_producer_re_authenticates_over_tls(self) -> None:
-        """The producer keeps five requests in flight through several sessions and throttles, without a retry."""
+        """Two producers keep five requests in flight through several sessions, without a retry. The quota of one
+        ends read-ahead for some of its requests, and every request of the other is read ahead.
+        """
         short_sessions = PATIENT | {
             "connections.max.reauth.ms": 15_000,
             "produce.read.ahead.non.idempotent.enable": True,
         }
-        with self.racks(self.distant(short_sessions, users=["writer"]), shared=False) as kafka:
-            self.topics(kafka).create("orders", [[1, 2, 3]], **TWO_RACKS)
-            kafka.tool("kafka-acls.sh", "--add", "--allow-principal", "User:writer", "--producer", "--topic", "orders")
-            quota = ("--entity-type", "users", "--entity-name", "writer", "--add-config", "producer_byte_rate=30000")
-            kafka.tool("kafka-configs.sh", "--alter", *quota)
+        # Each user writes to a topic of its name. The topics have different leaders, which count separately.
+        replicas = {"throttled": [1, 2, 3], "unlimited": [2, 3, 1]}
+        with self.racks(self.distant(short_sessions, users=list(replicas)), shared=False) as kafka:
+            for name, assignment in replicas.items():
+                self.topics(kafka).create(name, [assignment], **TWO_RACKS)
+            rights = [word for name in replicas for word in ("--allow-principal", f"User:{name}", "--topic", name)]
+            kafka.tool("kafka-acls.sh", "--add", "--producer", *rights)
+            quota = ("--entity-name", "throttled", "--add-config", f"producer_byte_rate={QUOTA}")
+            kafka.tool("kafka-configs.sh", "--alter", "--entity-type", "users", *quota)
             alone = {"batch.size": "0", "enable.idempotence": "false"}
-            producer = self.producer(
-                kafka,
-                "writer",
-                "orders",
-                user="writer",
-                rate=30,
-                size=1000,
-                duration=35,
-                retries=0,
-                close_seconds=60,  # the quota leaves a backlog
-                properties=alone,
-            )
-            sent = producer.finish()
-            expect.all_acknowledged(sent, len(sent))
-            read = self.read(kafka, "orders")
-            expect.once_each([sent], read)
-            assert [row["seq"] for row in read] == sorted(row["seq"] for row in read), "appended out of order"
-            assert kafka.metric(READ_AHEADS) > 0, "requests within the quota are read ahead"
+            load: dict[str, Any] = {"size": RECORD_BYTES, "duration": 35, "retries": 0, "properties": alone}
+            # The quota leaves a backlog, which takes time to close.
+            producers = {n: self.producer(kafka, n, n, user=n, rate=15, close_seconds=60, **load) for n in replicas}
+            requests = {}
+            for name, producer in producers.items():
+                sent = producer.finish()
+                expect.all_acknowledged(sent, len(sent))
+                read = self.read(kafka, name)
+                expect.once_each([sent], read)
+                assert [row["seq"] for row in read] == sorted(row["seq"] for row in read), "appended out of order"
+                requests[name] = len(sent)
+            throttled, unlimited = (total(scrape(kafka.broker(leader).node), READ_AHEADS) for leader in (1, 2))
+            counts = f"{throttled:.0f} and {unlimited:.0f} requests were read ahead, of {requests}"
+            self.logger.info(counts)
+            assert unlimited == requests["unlimited"], counts
+            assert WITHIN_QUOTA <= throttled < requests["throttled"], counts
 
 
 def offset_of(kafka: KafkaRacks, leader: int, sequence: int) -> int:
