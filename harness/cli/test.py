@@ -78,7 +78,9 @@ def test(
     shard: Annotated[
         str | None,
         typer.Option(
-            metavar="NUMBER|today", help=f"Run one of the {SHARDS} shards of longer tests instead.", show_default="none"
+            metavar="NUMBER|commit|today",
+            help=f"Run one of the {SHARDS} shards of longer tests instead.",
+            show_default="none",
         ),
     ] = None,
     changed: Annotated[
@@ -171,7 +173,7 @@ def _parts(folder: Path, safety: bool, shard: str | None, progress: ConsoleProgr
     """The stages of --safety and --shard, which replace the default ones."""
     stages = stage_list.select(stage_list.all_stages(folder, full=False), SAFETY, full=False) if safety else []
     if shard is not None:
-        chosen = Shard.named(shard, datetime.now(UTC).date())
+        chosen = Shard.named(shard, datetime.now(UTC).date(), progress)
         progress.note(f"shard {chosen.number} of {SHARDS}; repeat it with --shard {chosen.number}")
         stages += stage_selection.shard_stages(folder, chosen)
     return [replace(item, default=True) for item in stages]

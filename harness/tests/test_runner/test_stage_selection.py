@@ -35,6 +35,41 @@ def test_consecutive_days_run_every_shard():
     assert {Shard.named("today", day) for day in days} == set(ALL)
 
 
+def git(folder, *arguments):
+    command = ["git", "-c", "user.name=t", "-c", "user.email=t@invalid", *arguments]
+    return subprocess.check_output(command, cwd=folder, text=True).strip()
+
+
+def shard_of_commit(root, monkeypatch):
+    """The shard that the command chooses in this folder, and its notes."""
+    monkeypatch.setattr("harness.test_runner.shards.project_root", lambda: root)
+    monkeypatch.setattr("harness.test_runner.stage_selection.shard_stages", lambda folder, shard: [])
+    notes = " ".join(CliRunner().invoke(app, ["test", "--list", "--shard", "commit"]).stderr.split())
+    return int(re.findall(r"--shard (\d+)", notes)[0]), notes
+
+
+def test_the_commit_chooses_the_shard_also_in_a_shallow_clone(tmp_path, monkeypatch):
+    git(tmp_path, "init", "-q", "whole")
+    for number in range(4):
+        git(tmp_path / "whole", "commit", "-q", "--allow-empty", "-m", str(number))
+        expected = int(git(tmp_path / "whole", "rev-parse", "HEAD")[-1], 16) + 1
+        assert shard_of_commit(tmp_path / "whole", monkeypatch)[0] == expected
+    git(tmp_path, "clone", "-q", "--depth=1", (tmp_path / "whole").as_uri(), "shallow")
+    shard, notes = shard_of_commit(tmp_path / "shallow", monkeypatch)
+    assert shard == expected and "by date" not in notes
+
+
+def test_without_a_commit_the_date_chooses_the_shard(tmp_path, monkeypatch):
+    git(tmp_path, "init", "-q")
+    assert "by date, because the commit is unknown: " in shard_of_commit(tmp_path, monkeypatch)[1]
+    git(tmp_path, "commit", "-q", "--allow-empty", "-m", "first")
+    (tmp_path / "unpacked").mkdir()
+    assert "is not a git checkout" in shard_of_commit(tmp_path / "unpacked", monkeypatch)[1]
+    monkeypatch.setenv("PATH", "")
+    assert "git is not installed" in shard_of_commit(tmp_path, monkeypatch)[1]
+    assert Shard.named("commit", date(2026, 12, 25)) == Shard.named("today", date(2026, 12, 25))
+
+
 def test_a_named_shard_is_printed():
     assert "--shard 5" in CliRunner().invoke(app, ["test", "--list", "--shard", "5"]).stderr
 
@@ -110,18 +145,15 @@ def test_changed_selects_the_stages_that_depend_on_a_file(file, run, not_run, mo
 
 
 def test_changed_files_include_unpushed_commits_renames_and_untracked_files(tmp_path):
-    def git(*arguments):
-        subprocess.run(["git", "-c", "user.name=t", "-c", "user.email=t@invalid", *arguments], cwd=tmp_path, check=True)
-
-    git("init", "-q", "-b", "main")
+    git(tmp_path, "init", "-q", "-b", "main")
     for name in ("old", "same"):
         (tmp_path / name).write_text(name)
-    git("add", ".")
-    git("commit", "-qm", "first")
+    git(tmp_path, "add", ".")
+    git(tmp_path, "commit", "-qm", "first")
     assert changed_files(tmp_path) == []
-    git("checkout", "-qb", "work", "--track", "main")
-    git("mv", "old", "new")
-    git("commit", "-qm", "second")
+    git(tmp_path, "checkout", "-qb", "work", "--track", "main")
+    git(tmp_path, "mv", "old", "new")
+    git(tmp_path, "commit", "-qm", "second")
     (tmp_path / "a b").touch()
     assert changed_files(tmp_path) == [Path("a b"), Path("new"), Path("old")]
     assert changed_files(tmp_path, "HEAD") == [Path("a b")]
