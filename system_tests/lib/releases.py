@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 import subprocess
+import sys
 import tempfile
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -17,6 +18,8 @@ from harness.distribution.build import gradle_command
 from harness.distribution.locate import Distribution, find
 from harness.upstream_tests.classes import artifacts
 from system_tests.lib.networks import Test
+
+_RESOLVED = Path("build", "artifacts.json")
 
 
 def needs_release(commit: str) -> Callable[[Test], Test]:
@@ -77,10 +80,31 @@ def _build(commit: str, cache: Path) -> None:
     # Earlier releases knew only Gradle 4 and the lints of JDK 17. Neither change affects their classes.
     compiler = source / "kafka-patch" / "kpatch" / "compile.py"
     compiler.write_bytes(compiler.read_bytes().replace(b'"-Werror", ', b""))
+    built = _compile_changes(commit, source) if _has_our_libraries(source) else _run_gradle(commit, source)
+    find("rackspan", built).home.rename(cache)
+    shutil.rmtree(source)
+
+
+def _has_our_libraries(source: Path) -> bool:
+    """True if the release locks the libraries that this checkout has already resolved."""
+    theirs, ours = (root / "gradle" / "artifacts.lock" for root in (source, project_root()))
+    return theirs.is_file() and theirs.read_bytes() == ours.read_bytes() and (project_root() / _RESOLVED).is_file()
+
+
+def _compile_changes(commit: str, source: Path) -> Path:
+    """Compiles only the patched files, as `gradle devDist` does. The other classes are the official ones anyway."""
+    (source / _RESOLVED).parent.mkdir()
+    shutil.copyfile(project_root() / _RESOLVED, source / _RESOLVED)
+    kpatch = ["env", "-u", "KPATCH_BASE", f"PYTHONPATH={source / 'kafka-patch'}", sys.executable, "-m", "kpatch"]
+    _step(commit, [*kpatch, "apply"])
+    _step(commit, [*kpatch, "build", "--work"])
+    return source / "build" / "dev"
+
+
+def _run_gradle(commit: str, source: Path) -> Path:
     metadata = project_root() / "gradle" / "pom-metadata.gradle"
     _step(commit, gradle_command(["--init-script", str(metadata), "--project-dir", str(source), "dist"]))
-    find("rackspan", source / "build" / "dist").home.rename(cache)
-    shutil.rmtree(source)
+    return source / "build" / "dist"
 
 
 def _step(commit: str, command: Sequence[str]) -> None:
