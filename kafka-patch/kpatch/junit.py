@@ -10,8 +10,9 @@ from kpatch import compile as compiler
 from kpatch import paths, upstream
 
 TESTS = paths.KAFKA_PATCH / "src" / "test"
-# Our tests run for seconds each, most of which optimising their code would take.
-_BRIEF = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+# Our tests run for seconds each, most of which optimising their code would take. Without the optimising compiler the
+# JVM has only 48 MB for compiled code, and compiles again what it has had to discard.
+_BRIEF = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:ReservedCodeCacheSize=240m")
 
 
 def classpath(libs: Path) -> list[Path]:

@@ -7,6 +7,7 @@ import org.apache.logging.log4j.core.config.Configurator;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.mockito.Mockito;
 
 import java.util.HashMap;
 import java.util.Map;
@@ -25,6 +26,8 @@ final class Quiet implements BeforeAllCallback, AfterAllCallback {
 
     @Override
     public void beforeAll(ExtensionContext context) {
+        // Mockito leaves its hooks in each class that an earlier test has mocked, and they slow a simulation by a quarter.
+        Mockito.clearAllCaches();
         for (String name : NAMES)
             before.put(name, LogManager.getLogger(name).getLevel());
         logs();

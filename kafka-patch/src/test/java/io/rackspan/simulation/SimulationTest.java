@@ -22,6 +22,8 @@ import static org.junit.jupiter.api.Assertions.fail;
 final class SimulationTest {
 
     private static final int HISTORIES = 1_000;
+    /** The search starts with this seed, which saves hundreds of histories as long as it violates something without the rule. */
+    private static final long MISSES_MAXIMAL_ISR = 255;
 
     @Test
     void whatIsPromisedIsKeptWhateverHappens() {
@@ -57,8 +59,8 @@ final class SimulationTest {
     @Test
     void aViolationIsShortenedToWhatItTakes() {
         Set<Rule> broken = Set.of(Rule.MAXIMAL_ISR);
-        for (long seed = 0; seed < HISTORIES; seed++) {
-            History history = History.random(seed, Simulate.LENGTH, Peril.SURVIVED);
+        for (long tried = 0; tried < HISTORIES; tried++) {
+            History history = History.random((MISSES_MAXIMAL_ISR + tried) % HISTORIES, Simulate.LENGTH, Peril.SURVIVED);
             Violation violation = Simulation.play(history, broken, null).violation();
             if (violation == null)
                 continue;

@@ -58,6 +58,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -72,6 +73,8 @@ final class PredictedByBrokersTest {
     private static final int CASES = 10_000;
     private static final int ORDERS = 4;
     private static final Uuid TOPIC_ID = Uuid.fromString("FbrrdcfiR-KC2CPSTHaJrg");
+    /** The cases have few different settings, and parsing them would take most of the test's time. */
+    private static final Map<Map<String, String>, LogConfig> CONFIGS = new HashMap<>();
 
     private final Map<String, Integer> reached = new HashMap<>();
 
@@ -236,8 +239,9 @@ final class PredictedByBrokersTest {
                 continue;
             Prediction predicted = Predictor.predict(one.view, one.topic, one.partition, one.loss, Verdict.YES);
             boolean everLost = false;
+            Supplier<String> text = () -> "seed " + seed + ": " + predicted + " of " + one.partition + " in " + one.view + " without " + one.loss;
             for (int order = 0; order < ORDERS; order++)
-                everLost |= follow(one, predicted, "seed " + seed + ": " + predicted + " of " + one.partition + " in " + one.view + " without " + one.loss);
+                everLost |= follow(one, predicted, text);
             count(predicted.safe() == Verdict.NO && !everLost ? "not safe, and nothing was lost" : "safe as predicted");
         }
         // Each answer was given often enough for a wrong one to be found
@@ -254,7 +258,7 @@ final class PredictedByBrokersTest {
     }
 
     /** One order of what happens; true if the record was lost. */
-    private boolean follow(Case one, Prediction predicted, String text) {
+    private boolean follow(Case one, Prediction predicted, Supplier<String> text) {
         Set<Integer> holders = new HashSet<>(one.hasSet() ? one.partition.electable().members() : one.partition.isr());
         if (one.hasSet())
             holders.removeAll(one.partition.electable().unclean());
@@ -305,9 +309,7 @@ final class PredictedByBrokersTest {
         BrokerRacks racks = racks(one.view);
         RackSpan span = new RackSpan(partition, () -> racks);
         Settings settings = one.view.settings(one.topic);
-        Properties own = new Properties();
-        own.putAll(one.topic.own());
-        LogConfig config = LogConfig.fromProps(Map.of(), own);
+        LogConfig config = CONFIGS.computeIfAbsent(one.topic.own(), PredictedByBrokersTest::logConfig);
         RackRules rules = rules(one);
         try {
             ConsistencyGate.checkAppend(partition, config, rules, replicas, span);
@@ -320,6 +322,12 @@ final class PredictedByBrokersTest {
         } catch (InconsistentReplicaConfigurationException e) {
             return Refusal.INCONSISTENT_REPLICA_CONFIGURATION;
         }
+    }
+
+    private static LogConfig logConfig(Map<String, String> settings) {
+        Properties own = new Properties();
+        own.putAll(settings);
+        return LogConfig.fromProps(Map.of(), own);
     }
 
     private static boolean movesHighWatermark(Case one, List<Integer> isr) {
