@@ -28,9 +28,10 @@ _OBJECT_STORE = build_folder() / "object-store"
 # Spark looks up this machine's name before it reads any setting, and a fresh machine may have a name that nobody knows.
 _ADDRESSES = ("SPARK_LOCAL_IP", "SPARK_LOCAL_HOSTNAME")
 _JAVA_OPTIONS = "spark.driver.extraJavaOptions"
-# Spark's classes take some 150 MB: growing up to that by and by costs full collections.
+# Spark's classes take some 150 MB: growing up to that by and by costs full collections. Without the optimising
+# compiler the JVM has only 48 MB for compiled code, and compiles again what it has had to discard.
 SMALL = {
-    _JAVA_OPTIONS: "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m",
+    _JAVA_OPTIONS: "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m",
     "spark.sql.adaptive.enabled": "false",
 }
 INTERPRETED = {"spark.sql.codegen.wholeStage": "false", "spark.sql.codegen.factoryMode": "NO_CODEGEN"}

@@ -13,6 +13,7 @@ from pyspark.sql import functions as F
 
 from spark_analysis.input import schemas, spark_schemas
 from spark_analysis.input.ingest import BLOCKS
+from spark_analysis.input.local_frames import local_frame
 
 SECOND = 1_000_000_000
 MS = 1_000_000
@@ -55,7 +56,7 @@ def frame(spark: SparkSession, table: str, rows: list[dict[str, Any]], run: str 
     """Rows as a DataFrame with the run column in front, as ingest gives it."""
     schema = spark_schemas.table(table)
     data = [tuple(row[name] for name in schema.names) for row in rows]
-    return spark.createDataFrame(data, schema).select(F.lit(run).alias("run"), *schema.names)
+    return local_frame(spark, data, schema).select(F.lit(run).alias("run"), *schema.names)
 
 
 def window(begin_ns: int, end_ns: int, **changes: Any) -> dict[str, Any]:
@@ -66,7 +67,7 @@ def window(begin_ns: int, end_ns: int, **changes: Any) -> dict[str, Any]:
 
 def windows(spark: SparkSession, *rows: dict[str, Any]) -> DataFrame:
     """Blocks as `ingest.blocks` gives them."""
-    return spark.createDataFrame(list(rows), BLOCKS)
+    return local_frame(spark, list(rows), BLOCKS)
 
 
 def manifest(path: Path, **changes: Any) -> dict[str, Any]:

@@ -10,6 +10,7 @@ import pytest
 from pyspark.sql import DataFrame, SparkSession
 from pyspark.sql import functions as F
 
+from spark_analysis.input.local_frames import local_frame
 from spark_analysis.report.benchmark import verdicts
 from spark_analysis.report.benchmark.goals import GOALS, evaluated, verdict
 from spark_analysis.report.benchmark.rounds import Rounds
@@ -22,7 +23,7 @@ from spark_analysis.transforms import benchmark, latency
 
 def test_buckets_are_close_to_what_they_stand_for(spark: SparkSession) -> None:
     values = [*range(0, 300), 511, 512, 513, 1023, 1024, 99_999, 1_000_000, 20_000_000]
-    data = spark.createDataFrame([(v,) for v in values], "latency_us long")
+    data = local_frame(spark, [(v,) for v in values], "latency_us long")
     rows = data.withColumn("value", benchmark.bucket(F.col("latency_us"))).collect()
     for r in rows:
         assert r["value"] == pytest.approx(r["latency_us"], rel=0.002, abs=0.01)
@@ -67,7 +68,7 @@ def test_latency_around_a_moment_is_by_when_records_were_due(spark: SparkSession
     rows = [ack(i, i * 100 * MS, (1 + i) * MS) for i in range(40)]
     around = [("r", "p", 0, "x", 500 * MS, 2500 * MS, SECOND)]
     schema = "run string, producer string, pair int, role string, from_ns long, until_ns long, origin_ns long"
-    found = benchmark.around(frame(spark, "acks", rows), spark.createDataFrame(around, schema), 500 * MS)
+    found = benchmark.around(frame(spark, "acks", rows), local_frame(spark, around, schema), 500 * MS)
     got = {r["bucket"]: (r["p50_us"], r["max_us"]) for r in found.collect()}
     assert got == {-1: (8000, 10_000), 0: (13_000, 15_000), 1: (18_000, 20_000), 2: (23_000, 25_000)}
 

@@ -7,6 +7,7 @@ from typing import Any
 from pyspark.sql import DataFrame, SparkSession
 from pyspark.testing import assertDataFrameEqual
 
+from spark_analysis.input.local_frames import local_frame
 from spark_analysis.report.durability import short_reads
 from spark_analysis.tests.generated import MS, ack, frame, read
 from spark_analysis.transforms import durability
@@ -40,7 +41,7 @@ def test_a_lost_record_is_found_and_named(spark: SparkSession) -> None:
     assert counts == [1, 0, 0, 0]
     assertDataFrameEqual(
         durability.lost(fates).select("producer", "seq", "partition", "offset"),
-        spark.createDataFrame([("p", 17, 0, 17)], "producer string, seq long, partition int, offset long"),
+        local_frame(spark, [("p", 17, 0, 17)], "producer string, seq long, partition int, offset long"),
     )
 
 

@@ -12,6 +12,7 @@ import pytest
 from pyspark.sql import SparkSession
 
 from spark_analysis.input import schemas
+from spark_analysis.input.local_frames import local_frame
 from spark_analysis.report.benchmark import verdicts
 from spark_analysis.report.benchmark.knee import knee, steps
 from spark_analysis.report.benchmark.rounds import Rounds
@@ -81,7 +82,7 @@ def test_end_to_end_is_from_due_until_the_consumer_had_it_first(spark: SparkSess
     acks = frame(spark, "acks", [ack(i, i * MS, MS) for i in range(4)]).selectExpr("*", "0 block", "'quiet' part")
     read = [(0, 7), (1, 9), (1, 12), (2, 7)]  # the last record never came, one came twice
     rows = [("r", "p", seq, START + seq * MS + took * MS) for seq, took in read]
-    polls = spark.createDataFrame(rows, "run string, producer string, seq long, read_ns long")
+    polls = local_frame(spark, rows, "run string, producer string, seq long, read_ns long")
     found = {r["value"]: r["records"] for r in end_to_end.counted(acks, polls).collect()}
     assert found == {7000: 2, 9000: 1}
 

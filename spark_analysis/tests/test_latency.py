@@ -9,6 +9,7 @@ from numpy.typing import NDArray
 from pyspark.sql import SparkSession
 from pyspark.testing import assertDataFrameEqual
 
+from spark_analysis.input.local_frames import local_frame
 from spark_analysis.statistics import counts
 from spark_analysis.tests.generated import MS, START, ack, frame, window, windows
 from spark_analysis.transforms import latency
@@ -41,7 +42,7 @@ def test_latency_counts_from_the_due_time(spark: SparkSession) -> None:
     acked = latency.acknowledged(frame(spark, "acks", rows))
     assertDataFrameEqual(
         acked.select("latency_us", "lag_us"),
-        spark.createDataFrame([(7000, 3000)], "latency_us long, lag_us long"),
+        local_frame(spark, [(7000, 3000)], "latency_us long, lag_us long"),
     )
 
 

@@ -9,6 +9,7 @@ import pytest
 from pyspark.sql import SparkSession
 from pyspark.sql import functions as F
 
+from spark_analysis.input.local_frames import local_frame
 from spark_analysis.tests.generated import ack, frame
 from spark_analysis.transforms import oracle
 
@@ -53,7 +54,7 @@ def plainly(record: dict[str, Any], fetches: list[dict[str, Any]], m: int, k: in
 @pytest.mark.parametrize(("m", "k"), [(1, 1), (2, 1), (2, 2), (3, 2), (3, 3), (5, 3)])
 def test_a_quantile_is_the_order_statistic(spark: SparkSession, m: int, k: int) -> None:
     acks, fetches = made(seed=m * 10 + k)
-    racks = spark.createDataFrame(list(RACKS.items()), "broker int, rack string")
+    racks = local_frame(spark, list(RACKS.items()), "broker int, rack string")
     found = oracle.arrivals(frame(spark, "acks", acks), frame(spark, "fetches", fetches), racks)
     rows = found.withColumn("ideal", oracle.quorum_ns(F.lit(m), F.lit(k))).withColumn("all", oracle.all_ns(4)).collect()
     got = {r["seq"]: (r["ideal"], r["all"]) for r in rows}
@@ -67,7 +68,7 @@ def test_a_quantile_is_the_order_statistic(spark: SparkSession, m: int, k: int) 
 
 def test_a_set_has_a_record_when_its_last_member_has_it(spark: SparkSession) -> None:
     acks, fetches = made(seed=7)
-    racks = spark.createDataFrame(list(RACKS.items()), "broker int, rack string")
+    racks = local_frame(spark, list(RACKS.items()), "broker int, rack string")
     found = oracle.arrivals(frame(spark, "acks", acks), frame(spark, "fetches", fetches), racks)
     members = F.array(*(F.lit(broker) for broker in (1, 3, 5)))  # the leader of either partition is one of them
     rows = found.withColumn("members", members).withColumn("ideal", oracle.members_ns("members")).collect()
@@ -116,12 +117,12 @@ def test_the_ideal_is_that_of_what_is_awaited_at_its_time(spark: SparkSession) -
         waiting = 1 if number < len(AWAITED) else 2
         ends = [*(at for at, _ in awaited[1:]), 2**62]
         sets += [("t", number, waiting, who, at, end) for (at, who), end in zip(awaited, ends, strict=False)]
-    racks = spark.createDataFrame(list(RACKS.items()), "broker int, rack string")
+    racks = local_frame(spark, list(RACKS.items()), "broker int, rack string")
     acked = frame(spark, "acks", acks)
     beside = oracle.arrivals(acked, frame(spark, "fetches", fetches), racks).join(acked, on=["run", "producer", "seq"])
     beside = beside.withColumns({"m": F.lit(2), "k": F.lit(1), "with_set": F.lit(True)})
     schema = "topic string, partition int, leader int, members array<int>, from_ns long, until_ns long"
-    rows = oracle.with_sets(beside, spark.createDataFrame(sets, schema)).select("seq", "set_ns").collect()
+    rows = oracle.with_sets(beside, local_frame(spark, sets, schema)).select("seq", "set_ns").collect()
     found = dict(sorted((row["seq"], row["set_ns"]) for row in rows))
     assert list(found.values()) == [ideal for _, ideal in AWAITED] + [None] * len(AWAITED)
 
@@ -130,7 +131,7 @@ def test_a_record_that_followers_fetched_from_two_leaders_has_an_ideal(spark: Sp
     observed = [(5, 1, 3), (7, 1, 2), (9, 2, 3), (11, 2, 1)]
     place = {"topic": "t", "partition": 0, "leo": 1}
     fetches = [{**place, "mono_ns": at, "leader": leader, "follower": who} for at, leader, who in observed]
-    racks = spark.createDataFrame(list(RACKS.items()), "broker int, rack string")
+    racks = local_frame(spark, list(RACKS.items()), "broker int, rack string")
     found = oracle.arrivals(frame(spark, "acks", [ack(0, 0, 1, offset=0)]), frame(spark, "fetches", fetches), racks)
     members = F.array(F.lit(2), F.lit(3))
     (row,) = found.withColumn("members", members).withColumn("ideal", oracle.members_ns("members")).collect()

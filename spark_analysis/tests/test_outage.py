@@ -7,6 +7,7 @@ from typing import Any
 from pyspark.sql import SparkSession
 from pyspark.testing import assertDataFrameEqual
 
+from spark_analysis.input.local_frames import local_frame
 from spark_analysis.report import charts, timeline
 from spark_analysis.tests.generated import MS, SECOND, START, ack, event, frame
 from spark_analysis.transforms import latency, outage
@@ -16,7 +17,8 @@ def test_records_count_when_they_are_answered_and_else_when_they_were_due(spark:
     acks = frame(spark, "acks", [ack(0, 0, 5 * SECOND), ack(1, SECOND, None), ack(2, SECOND, MS, result="X")])
     assertDataFrameEqual(
         outage.fates(acks, START, SECOND).drop("run", "producer"),
-        spark.createDataFrame(
+        local_frame(
+            spark,
             [(5, "OK", "", 1), (1, "UNANSWERED", "", 1), (1, "X", "", 1)],
             "bucket int, outcome string, cause string, records long",
         ),
@@ -36,7 +38,7 @@ def test_every_record_is_in_the_outcomes(spark: SparkSession) -> None:
         ("NOT_ENOUGH_RACKS", "", 1),
     ]
     got = outage.fates(acks, START, SECOND).drop("run", "producer", "bucket")
-    assertDataFrameEqual(got, spark.createDataFrame(want, "outcome string, cause string, records long"))
+    assertDataFrameEqual(got, local_frame(spark, want, "outcome string, cause string, records long"))
     assert latency.acknowledged(acks).count() == 5
 
 
