@@ -134,6 +134,9 @@ def test(
     if changed and not chosen:
         out.print("no selected stage depends on a changed file")
         return
+    if not suites:
+        # Container images often set this. The stages start Python hundreds of times, and each would compile anew.
+        os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     begin = time.monotonic()
     whole = not (suites or stage or in_parts)
     _prepare([item.name for item in chosen], named, full=full or shard is not None, checks=whole, progress=progress)
@@ -205,7 +208,7 @@ def _prepare(stages: list[str], tests: list[Path], *, full: bool, checks: bool, 
     needs = [*BUILD, NETWORKS, *(CLIENTS if clients else ()), *((SHELLCHECK,) if "shellcheck" in stages else ())]
     of_harness = {"harness", "harness clusters"} & set(stages)
     needs += [*(BACKENDS if of_harness else ()), *((BROWSER,) if "analysis" in stages else ())]
-    needs += [FILE_SYSTEMS] if full else []
+    needs += [FILE_SYSTEMS] if full or SAFETY.keys() & stages else []
     watched = of_harness or {ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, "monitoring")
     packaged = {"patch tool", COMPILED, CLEAN_ROOT} & set(stages)
     needs += [*((DEBIAN_TESTS,) if packaged else ()), *(DEBIAN_CHECKS if packaged - {"patch tool"} else ())]

@@ -6,6 +6,7 @@ import os
 import re
 import subprocess
 from collections.abc import Mapping
+from functools import cache
 
 from harness.common.errors import environment_error, usage_error
 from harness.common.jvm_flags import QUICK
@@ -23,6 +24,13 @@ def known_settings(distribution: Distribution) -> dict[str, str]:
 
     Raises RackspanError (exit code 4).
     """
+    jars = frozenset((jar.name, jar.stat().st_mtime_ns) for jar in distribution.home.glob("libs/*.jar"))
+    return dict(_listed(distribution, jars))
+
+
+@cache
+def _listed(distribution: Distribution, jars: frozenset[tuple[str, int]]) -> dict[str, str]:
+    """Asks Kafka, which takes seconds. `jars` tells a rebuilt distribution from the one that was asked before."""
     command = [distribution.script("kafka-run-class.sh"), "kafka.server.KafkaConfig"]
     brief = os.environ | {"KAFKA_JVM_PERFORMANCE_OPTS": " ".join(QUICK)}
     ran = subprocess.run(command, capture_output=True, text=True, errors="replace", stdin=subprocess.DEVNULL, env=brief)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 from dataclasses import dataclass
@@ -20,8 +21,22 @@ class NetnsSupport:
     observed: str
 
 
+_successes: dict[tuple[int, str], NetnsSupport] = {}
+
+
 def attempt() -> NetnsSupport:
-    """Makes a small network in a process of its own, and takes it away. Never raises."""
+    """Makes a small network in a process of its own, and takes it away. Never raises.
+
+    A success is remembered for the same user and PATH. A failure is not, because a busy machine may have caused it.
+    """
+    key = (os.geteuid(), os.environ.get("PATH", ""))
+    found = _successes.get(key) or _try_network()
+    if not found.skip_reason:
+        _successes[key] = found
+    return found
+
+
+def _try_network() -> NetnsSupport:
     command = [*namespaces.user_prefix(), "unshare", "--pid", "--fork", "--kill-child", "--"]
     try:
         done = subprocess.run(

@@ -118,16 +118,19 @@ def all_stages(folder: Path, full: bool) -> list[ListedStage]:
 
 
 def _default_stages(folder: Path, full: bool) -> list[ListedStage]:
-    """The checks of the source text, then the longest stage first."""
+    """The checks of the source text, then the longest stage first.
+
+    The first two use one processor each. The later ones can use several, so none idles while the last stage runs.
+    """
     reports = folder / "reports"
     junit_reports = project_root() / "build/junit/reports"
     return [
         *_checks_of_text(),
         # These tests also check the documents, the length of files and the public names of all packages.
         _with_variants("harness", (".",), reports, full, "not cluster and not documents and not slow", *HARNESS_TESTS),
+        ListedStage("JUnit tests of the patches", KAFKA, lambda: gradle_command(["testPatch"]), junit_reports),
         system_stage("outage plan", [PLAN], folder / "plan"),
         _with_variants("analysis", ANALYSIS, reports, full, "", "spark_analysis/tests"),
-        ListedStage("JUnit tests of the patches", KAFKA, lambda: gradle_command(["testPatch"]), junit_reports),
         _with_variants("patch tool", KAFKA, reports, full, "not slow", PATCH_TESTS),
     ]
 

@@ -76,14 +76,17 @@ def test_delays_change_while_hosts_run(hosts: Hosts) -> None:
     assert {s.racks: s.requested_ms for s in hosts.links.check()} == {"a-b": 6, "a-c": 30, "b-c": 6}
 
 
-def test_a_delay_that_cannot_be_held_is_refused(hosts: Hosts) -> None:
+def test_a_delay_that_cannot_be_held_is_refused(hosts: Hosts, monkeypatch: pytest.MonkeyPatch) -> None:
     """A link that loses everything never gives the round-trip time that was requested."""
+    pauses: list[float] = []
+    monkeypatch.setattr("harness.network.link_measurement.pause", pauses.append)
     hosts.links.set_delay("a", "b", "6ms", loss="100%")
     with pytest.raises(RackspanError) as e:
         hosts.links.check(samples=1, rounds=1)
     assert e.value.code is Exit.ENVIRONMENT
     assert e.value.what == "the delays between racks differ from the requested ones"
     assert "a-b no response (requested 6 ms)" in e.value.observed
+    assert pauses == [10, 10], "other load of the machine gets time to pass"
 
 
 def test_a_rack_is_cut_off_from_all_others_and_healed(hosts: Hosts) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import sys
 from dataclasses import replace
 from itertools import chain
@@ -173,6 +174,12 @@ def test_the_default_runs_its_stages_and_writes_their_times(prepared: list[str],
     assert "good (half), bad" in done.stderr
     assert prepared == ["install", "build", "archive", "checkPatches", "checkChanges"]
     assert [s["stage"] for s in json.loads((tmp_path / "times.json").read_text())["stages"]] == ["good"]
+
+
+def test_stages_keep_pythons_bytecode(prepared: list[str], monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PYTHONDONTWRITEBYTECODE", "1")
+    assert CliRunner().invoke(app, ["test"]).exit_code == 0
+    assert "PYTHONDONTWRITEBYTECODE" not in os.environ
 
 
 def test_full_runs_all_and_a_failure_is_the_exit_code(prepared: list[str]) -> None:
