@@ -73,7 +73,11 @@ def test(
         typer.Option(min=0, metavar="COUNT", help="Number of additional stages to run while the CPUs are idle."),
     ] = 2,
     safety: Annotated[
-        bool, typer.Option("--safety", help="Run the recovery, replication, failover and upgrade tests instead.")
+        bool,
+        typer.Option(
+            "--safety",
+            help="Run the main tests of recovery, replication, failover, upgrades, disks and two sites instead.",
+        ),
     ] = False,
     shard: Annotated[
         str | None,

@@ -29,12 +29,26 @@ _BESIDE_STOCK = "default_test.py"
 SYSTEM_TESTS = "system tests"  # those that a user names
 ACKS_TESTS = "acks system tests"
 RACK_TESTS = "rack system tests"
+SELECTED_TESTS = "selected system tests"
 # The stages of --safety and their folders of system tests.
-SAFETY = {
+SAFETY: dict[str, tuple[str, ...]] = {
     "recovery tests": ("recovery",),
+    SELECTED_TESTS: (),
     "replication tests": ("replication",),
     "failover and upgrade tests": ("failover", "upgrade"),
 }
+# The stage SELECTED_TESTS: the most telling test of subjects that are otherwise left to the shards.
+SELECTED = (
+    "system_tests/disks/full_disk_test.py::FullDisk.test_all_disks_fill_up_at_full_load",
+    "system_tests/recovery/preferred_leader_test.py::PreferredLeader.test_elected_on_request",
+    "system_tests/sites/cut_link_test.py::CutLink.test_with_the_controller_in_a_third_location",
+    "system_tests/upgrade/release_test.py::ReleaseUpgrade.test_release_3_is_upgraded_and_starts_again_after_a_crash",
+)
+# Files in the folders of SAFETY that run in the shards, because a test of --safety covers most of what they check.
+SHARDED = (
+    "system_tests/recovery/preferred_leader_test.py",  # its test in SELECTED
+    "system_tests/upgrade/formatted_test.py",  # rolling_test
+)
 # The remaining system tests form two stages of about the same length. Other folders than these belong to ACKS_TESTS.
 RACK_FOLDERS = ("proposals", "rack_outage", "upgrade")
 # If one of those two stages is named without --full, it runs only the listed tests of these files.
@@ -142,7 +156,7 @@ def _cluster_stages(folder: Path, full: bool) -> list[ListedStage]:
     documents = pytest_stage("documents", ("README.md", "docs", *HARNESS), reports, "harness/tests", "-m", marks)
     pipeline = (*HARNESS, "spark_analysis")
     return [
-        *(system_stage(name, files_of(name), folder / folders[0]) for name, folders in SAFETY.items()),
+        *(system_stage(name, _safety_tests(name), folder / name.split()[0]) for name in SAFETY),
         _system_tests(ACKS_TESTS, folder / "acks", full),
         _system_tests(RACK_TESTS, folder / "racks", full),
         _with_variants("harness clusters", HARNESS, reports, full, "cluster and not documents", "harness/tests"),
@@ -284,7 +298,13 @@ def files_of(name: str) -> list[str]:
     return [file for half in halves for file in beside_the_plan(half) if (_safety_stage(Path(file)) or half) == name]
 
 
+def _safety_tests(name: str) -> list[str]:
+    return list(SELECTED) if name == SELECTED_TESTS else files_of(name)
+
+
 def _safety_stage(file: Path) -> str | None:
+    if str(file) in SHARDED:
+        return None
     if "system_tests.lib.releases" in (project_root() / file).read_text(encoding="utf-8"):
         return None  # tests of earlier releases take minutes
     return next((name for name, folders in SAFETY.items() if file.parts[1] in folders), None)

@@ -18,7 +18,7 @@ from harness.common.paths import project_root
 from harness.ducktape_support.session import run_suite
 from harness.test_runner.changed_files import changed_files
 from harness.test_runner.shards import SHARDS, Shard
-from harness.test_runner.stage_list import ACKS_TESTS, RACK_TESTS, SAFETY, all_stages, files_of
+from harness.test_runner.stage_list import ACKS_TESTS, RACK_TESTS, SAFETY, SELECTED, SHARDED, all_stages, files_of
 from harness.test_runner.stage_selection import shard_stages
 from harness.upstream_tests.patched_files import classes_for_patches
 
@@ -84,11 +84,21 @@ def test_bad_options_are_usage_errors(options):
     assert raised.value.code is Exit.USAGE
 
 
-def test_safety_runs_all_tests_of_recovery_replication_and_failover():
+def test_safety_runs_the_tests_of_recovery_replication_and_failover():
     assert listed("--safety") == set(SAFETY)
-    files = {project_root() / file for name in SAFETY for file in files_of(name)}
+    files = {project_root() / file for name in SAFETY for file in (*files_of(name), *SHARDED)}
     for pattern in ("recovery/*_test.py", "replication/*_test.py", "failover/*_test.py", "upgrade/rolling_test.py"):
         assert set((project_root() / "system_tests").glob(pattern)) <= files
+
+
+def test_safety_runs_a_test_of_disks_of_two_sites_and_of_an_earlier_release():
+    named = [word for stage in all_stages(Path(), False) if stage.name in SAFETY for word in stage.command()]
+    assert set(SELECTED) <= set(named)
+    for subject in ("/disks/", "/sites/", "/release_test.py"):
+        assert any(subject in word for word in named), subject
+    for file, kind, method in (re.split(r"::|(?<!_test)\.", test) for test in SELECTED):
+        assert re.search(rf"^class {kind}\(.*def {method}\(", (project_root() / file).read_text(), re.M | re.S), method
+    assert set(SHARDED) <= {*files_of(ACKS_TESTS), *files_of(RACK_TESTS)}
 
 
 def test_every_stage_but_the_installations_has_a_turn_in_ci():
