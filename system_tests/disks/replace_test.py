@@ -55,10 +55,10 @@ class Replace(RackTest):
         expect.once_each([sent], self.read(kafka, "orders"))
 
     def _convert_and_replace_a_rack(self, kafka: KafkaRacks) -> None:
-        assert [warning["kind"] for warning in ask(kafka, "audit")[1]["warnings"]] == ["static-quorum"]
+        assert _is_static(kafka, "audit")
         upgrade = ("kafka-features.sh", "upgrade", "--feature", "kraft.version=1")
         wait_for("the upgrade of kraft.version", lambda: kafka.try_tool(*upgrade).code == 0, outages.SECONDS)
-        wait_for("the warning to end", lambda: not ask(kafka, "status")[1]["warnings"], outages.SECONDS)
+        wait_for("the warning to end", lambda: not _is_static(kafka, "status"), outages.SECONDS)
         for node in kafka.kafka.select("all"):
             use_bootstrap_servers(node)
         kafka.kafka.stop("ctrl-3")
@@ -77,6 +77,10 @@ class Replace(RackTest):
         self.topics(kafka).create("later", [[1, 2]])
         kafka.kafka.start("ctrl-2")
         expect.once_each([sent], self.read(kafka, "newer"))
+
+
+def _is_static(kafka: KafkaRacks, verb: str) -> bool:
+    return "static-quorum" in [warning["kind"] for warning in ask(kafka, verb)[1]["warnings"]]
 
 
 def format_new_disk(kafka: KafkaRacks, node: KafkaNode) -> None:

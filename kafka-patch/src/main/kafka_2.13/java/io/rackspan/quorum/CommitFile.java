@@ -22,9 +22,9 @@ import java.util.zip.CRC32C;
  * <p>Release 4.3.1-3 reads and overwrites only the first line, and names any committed record there. The second line is
  * a seal: a checksum of the first line and the file's inode. It is void after such a write, and in a copy of the file.
  */
-final class CommitFile implements AutoCloseable {
+public final class CommitFile implements AutoCloseable {
 
-    static final String NAME = "rackspan-metadata-commit";
+    public static final String NAME = "rackspan-metadata-commit";
 
     private static final Logger LOG = LoggerFactory.getLogger(CommitFile.class);
 
@@ -34,7 +34,7 @@ final class CommitFile implements AutoCloseable {
     private String inode;
     private boolean hasWarned;
 
-    CommitFile(Path directory, String clusterId) {
+    public CommitFile(Path directory, String clusterId) {
         this.path = directory.resolve(NAME);
         this.clusterId = clusterId;
     }
@@ -44,7 +44,7 @@ final class CommitFile implements AutoCloseable {
     }
 
     /** Empty if the file is missing, damaged or from another cluster. */
-    Optional<OffsetAndEpoch> read() {
+    public Optional<OffsetAndEpoch> read() {
         try {
             String text = Files.readString(path);
             String[] fields = text.split(" ");

@@ -8,37 +8,77 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.VoteResponseData;
 import org.apache.kafka.common.network.ChannelBuilders;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.VoteRequest;
 import org.apache.kafka.common.security.JaasContext;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
+import org.apache.kafka.common.utils.KafkaThread;
 import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.raft.RaftUtil;
+import org.apache.kafka.raft.ReplicaKey;
 import org.apache.kafka.server.common.OffsetAndEpoch;
 
 import io.rackspan.common.BlockingClient;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Reads from a controller's metadata log with a node's own credentials, without taking part in the quorum. */
-final class ControllerProbe implements AutoCloseable {
+public final class ControllerProbe implements AutoCloseable {
 
     private static final int TIMEOUT_MS = 2000;
+    private static final Logger LOG = LoggerFactory.getLogger(ControllerProbe.class);
 
     private final BlockingClient client;
     private final String clusterId;
+    private final int nodeId;
 
     ControllerProbe(KafkaConfig config, String clusterId) {
         this.clusterId = clusterId;
+        nodeId = config.nodeId();
         ListenerName listener = new ListenerName(config.controllerListenerNames().get(0));
         SecurityProtocol mapped = config.effectiveListenerSecurityProtocolMap().get(listener);
         client = new BlockingClient(ChannelBuilders.clientChannelBuilder(
             mapped == null ? SecurityProtocol.forName(listener.value()) : mapped, JaasContext.Type.SERVER, config,
             listener, config.saslMechanismControllerProtocol(), Time.SYSTEM, new LogContext()), TIMEOUT_MS);
+    }
+
+    /** Asks all controllers at once for their epochs. The result lacks those that do not respond. */
+    public static CompletableFuture<Map<InetSocketAddress, Integer>> epochs(KafkaConfig config, String clusterId,
+                                                                            Collection<InetSocketAddress> controllers) {
+        Map<InetSocketAddress, Integer> epochs = new ConcurrentHashMap<>();
+        return CompletableFuture.allOf(controllers.stream().map(controller -> CompletableFuture.runAsync(() -> {
+            try (ControllerProbe probe = new ControllerProbe(config, clusterId)) {
+                epochs.put(controller, probe.leader(controller).leaderEpoch());
+            } catch (IOException | RuntimeException e) {
+                LOG.debug("Cannot ask controller {} for its epoch.", controller, e);
+            }
+        }, task -> KafkaThread.daemon("controller-probe", task).start())).toArray(CompletableFuture<?>[]::new))
+            .thenApply(__ -> epochs);
+    }
+
+    /**
+     * Finds out whether this voter listens at an address; otherwise the result is INVALID_VOTER_KEY. The request is a
+     * pre-vote for an empty log in the current epoch, which any build of Kafka 4 rejects without changing its state.
+     */
+    Errors identify(InetSocketAddress address, ReplicaKey voter, int epoch) throws IOException {
+        VoteResponseData response = (VoteResponseData) client.send(address, new VoteRequest.Builder(
+            RaftUtil.singletonVoteRequest(Topic.CLUSTER_METADATA_TOPIC_PARTITION, clusterId, epoch,
+                ReplicaKey.of(nodeId, ReplicaKey.NO_DIRECTORY_ID), voter, 0, 0, true)));
+        return Errors.forCode(response.topics().isEmpty() ? response.errorCode()
+            : response.topics().get(0).partitions().get(0).errorCode());
     }
 
     /** The latest leader that the controller knows. The epoch is 0 until it has been in contact with a quorum. */

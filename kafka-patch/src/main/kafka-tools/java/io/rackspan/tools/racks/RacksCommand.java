@@ -144,6 +144,6 @@ public final class RacksCommand {
             parser.addArgument("--verbose").action(Arguments.storeTrue())
                 .help("Print every finding and the full tables instead of a summary."),
             parser.addArgument("--controller-racks").metavar("ID=RACK[,...]").action(Arguments.append())
-                .help("The racks of dedicated controllers, which the metadata does not contain. Can be repeated."));
+                .help("The racks of controllers that do not report their broker.rack. Can be repeated."));
     }
 }

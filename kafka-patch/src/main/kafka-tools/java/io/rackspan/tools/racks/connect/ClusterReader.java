@@ -95,12 +95,14 @@ public final class ClusterReader {
 
     private final Admin admin;
     private final BrokerSettings brokerSettings;
+    private final Connection connection;
     private final boolean asksAllBrokers;
 
     /** @param asksAllBrokers false to take the gateway's settings for those of all brokers, and wait for no other */
     public ClusterReader(Connection connection, boolean asksAllBrokers) {
         this.admin = connection.admin();
         this.brokerSettings = connection.brokerSettings();
+        this.connection = connection;
         this.asksAllBrokers = asksAllBrokers;
     }
 
@@ -250,12 +252,12 @@ public final class ClusterReader {
         return isWithin(ms, now(quorum), timestamp(nodes, id, ReplicaState::lastFetchTimestamp));
     }
 
-    private static List<Voter> voters(QuorumInfo quorum, SortedMap<Integer, Broker> brokers) {
+    private List<Voter> voters(QuorumInfo quorum, SortedMap<Integer, Broker> brokers) {
         OptionalLong now = now(quorum);
         List<Voter> found = new ArrayList<>();
         for (ReplicaState voter : quorum.voters()) {
             Broker combined = brokers.get(voter.replicaId());
-            String rack = combined == null ? null : combined.rack();
+            String rack = combined == null ? connection.quorumHealth().racks().get(voter.replicaId()) : combined.rack();
             found.add(new Voter(voter.replicaId(), rack, voter.replicaId() == quorum.leaderId() || isWithin(SILENT_MS, now, voter.lastFetchTimestamp())));
         }
         return List.copyOf(found);

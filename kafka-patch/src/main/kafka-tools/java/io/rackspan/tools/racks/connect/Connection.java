@@ -10,6 +10,8 @@ import org.apache.kafka.common.Cluster;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.utils.Time;
 
+import io.rackspan.controllers.QuorumHealth;
+
 import java.time.Duration;
 import java.util.List;
 
@@ -41,6 +43,11 @@ public final class Connection implements AutoCloseable {
     /** The broker that gets the requests; null before the first {@link #route}. */
     public Node gateway() {
         return search.gateway();
+    }
+
+    /** The state of the controller quorum at the latest {@link #route}. */
+    public QuorumHealth quorumHealth() {
+        return search.quorumHealth();
     }
 
     /** Chooses the broker for the next requests. See {@link GatewaySearch#find}. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.connect;
 
+import io.rackspan.controllers.QuorumHealth;
 import io.rackspan.tools.racks.common.Report;
 
 import org.apache.kafka.clients.KafkaClient;
@@ -56,6 +57,7 @@ public final class GatewaySearch implements AutoCloseable {
     private final Time time;
     private final Map<Integer, Node> brokers = new TreeMap<>();
     private Node gateway;
+    private volatile QuorumHealth quorumHealth = QuorumHealth.UNKNOWN;
 
     /** @param timeoutMs how long to wait for the first response of any broker */
     public GatewaySearch(KafkaClient client, List<Node> bootstrap, long timeoutMs, Time time) {
@@ -68,6 +70,11 @@ public final class GatewaySearch implements AutoCloseable {
     /** The result of the last search. After a {@link NoQuorumException} it is a broker that responds. */
     public Node gateway() {
         return gateway;
+    }
+
+    /** The state of the quorum during the latest {@link #find}. */
+    QuorumHealth quorumHealth() {
+        return quorumHealth;
     }
 
     /**
@@ -176,6 +183,7 @@ public final class GatewaySearch implements AutoCloseable {
             if (current != null || errors.stream().anyMatch(error -> error.exception() instanceof RetriableException)) {
                 return;
             }
+            quorumHealth = QuorumHealth.of(response.data());
             // The verb reports any other error, such as a missing permission, if it matters.
             if (errors.stream().anyMatch(error -> error != Errors.NONE) || isCurrent(broker, response)) {
                 current = broker;

@@ -32,7 +32,8 @@ record AuditReport(ClusterView view, Request request, Result result, Output outp
     private static final int TOPICS_IN_COMMAND = 5;
 
     void print() {
-        Report report = new Report(output, verdict());
+        Report report = new Report(output,
+            QuorumWarnings.defect(output).map(text -> text + " ").orElse("") + verdict());
         addCauses(report);
         for (Finding finding : output.isVerbose() ? result.findings() : worstOfEachPartition()) {
             String text = finding.text().replace(PlacementAudit.INTERNAL, "");

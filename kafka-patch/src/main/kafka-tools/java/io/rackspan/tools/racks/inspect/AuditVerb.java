@@ -84,7 +84,7 @@ public final class AuditVerb implements Verb {
             throw new UsageException("--replication-factor and --max-partitions need --repair FILE.");
         }
         ClusterView view = call.read();
-        NodeWarnings.addQuorum(call, view);
+        QuorumWarnings.read(call, view).addTo(call.output(), view, true);
         Set<TopicPartition> reassigning = file == null ? Set.of()
             : call.admin().listPartitionReassignments().reassignments().get().keySet();
         List<String> topics = call.selectedTopics(view).stream().map(Topic::name).toList();
@@ -118,7 +118,8 @@ public final class AuditVerb implements Verb {
         }
         List<Similar> similar = request.distinctRacks ? List.of() : SimilarRacks.in(view.racks());
         Result result = new Result(findings, similar, plan, left);
-        Verdict answer = Verdict.of(left.isEmpty() && similar.isEmpty() && plan.postponed().isEmpty());
+        Verdict answer = Verdict.of(left.isEmpty() && similar.isEmpty() && plan.postponed().isEmpty()
+            && QuorumWarnings.defect(output).isEmpty());
         if (!view.elr()) { // Only then can brokers have their own min.insync.replicas.
             answer = output.confirm(answer, List.of());
         }

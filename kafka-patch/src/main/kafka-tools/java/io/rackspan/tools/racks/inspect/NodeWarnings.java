@@ -3,14 +3,12 @@ package io.rackspan.tools.racks.inspect;
 
 import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
-import org.apache.kafka.clients.admin.FinalizedVersionRange;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
 import org.apache.kafka.common.network.ChannelBuilder;
 import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
 import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.server.common.KRaftVersion;
 
 import io.rackspan.common.BlockingClient;
 import io.rackspan.prediction.ClusterView;
@@ -25,27 +23,13 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 
-/** Warnings about disks and controllers, which the state of the partitions does not show. */
+/** Warnings about disks, which the state of the partitions does not show. */
 final class NodeWarnings {
 
     private static final int TIMEOUT_MS = 3000;
     private static final int BROKERS_ASKED = 3;
 
     private NodeWarnings() {
-    }
-
-    /** Warns of a static quorum. With a single voter there is no stale controller that could win. */
-    static void addQuorum(Invocation call, ClusterView view) throws ExecutionException, InterruptedException {
-        if (view.voters().size() < 2) {
-            return;
-        }
-        FinalizedVersionRange level =
-            call.admin().describeFeatures().featureMetadata().get().finalizedFeatures().get(KRaftVersion.FEATURE_NAME);
-        if (level == null || level.maxVersionLevel() == 0) {
-            call.output().warn("static-quorum", "The controller quorum is static, so acknowledged records are not "
-                + "guaranteed to survive the loss of a controller's disk. Convert it to a dynamic quorum: "
-                + call.output().kafkaCommand("kafka-features.sh", "upgrade", "--feature", "kraft.version=1"));
-        }
     }
 
     /** Warns of failed, hung, full and slow log directories. */

@@ -77,7 +77,8 @@ final class StatusReport {
     }
 
     private String verdict(List<Impact> problems) {
-        String quorum = hasQuorum() ? "" : "A majority of the controllers is down. ";
+        String quorum = hasQuorum() ? QuorumWarnings.defect(output).map(text -> text + " ").orElse("")
+            : "A majority of the controllers is down. ";
         if (topics.isEmpty()) {
             return quorum + "The cluster has no topics.";
         }
@@ -131,7 +132,7 @@ final class StatusReport {
             + " without losing availability, " + tolerated.data() + " without losing data.");
         if (!Quorum.unknownRacks(view).isEmpty()) {
             report.note("The racks of controllers " + Quorum.unknownRacks(view) + " are unknown and may lower the "
-                + "first number. Use --controller-racks.");
+                + "first number. Set their broker.rack, or use --controller-racks.");
         } else if (RackFailures.ofQuorum(view) == 0) {
             report.note("The controller quorum does not survive every further rack failure.");
         }

@@ -90,7 +90,7 @@ public final class StatusVerb implements Verb {
         ClusterView view = call.located(snapshot.view());
         if (view.level() > 0)
             NodeWarnings.addDisks(call, view);
-        NodeWarnings.addQuorum(call, view);
+        QuorumWarnings.read(call, view).addTo(call.output(), view, call.output().isJson());
         return run(view, call.selectedTopics(view), snapshot.unenforced(), call.output());
     }
 
@@ -103,7 +103,7 @@ public final class StatusVerb implements Verb {
         Losses losses = new Losses(view);
         List<Rows> found = topics.stream().map(topic -> rows(view, losses, topic)).toList();
         Verdict answer = found.stream().flatMap(rows -> rows.now().stream()).map(Prediction::fine).reduce(Quorum.after(view, Loss.NONE), Verdict::and)
-            .and(Verdict.of(DiskWarnings.effectOnWrites(output).isEmpty()));
+            .and(Verdict.of(DiskWarnings.effectOnWrites(output).isEmpty() && QuorumWarnings.defect(output).isEmpty()));
         // A degraded topic accepts writes on either side of a cut.
         if (output.reach().splitsAnIsr(topics.stream().filter(topic -> DegradeVerb.of(topic) == null).toList())) {
             answer = output.confirm(answer, List.of());

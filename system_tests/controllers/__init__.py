@@ -1,0 +1,1 @@
+"""The controller quorum: its members, its conversion and its rescue."""
