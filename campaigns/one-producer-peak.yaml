@@ -18,6 +18,10 @@ load: {rate: 300, size: 1000, unanswered_kib: 256}
 modes:
   - {name: all, role: baseline, acks: all, label: Rackspan, topic: {min.insync.racks: 2}}
   - {name: stock, role: stock, distribution: stock, acks: all, label: stock Kafka}
+  - {name: stock-tuned, distribution: stock, acks: all, label: tuned stock Kafka, tuned: true}
+search:
+  objective: throughput
+  settings: {batch.size: [64k, 128k], linger.ms: [5]}
 # Neither cluster reaches the second rate, so the acknowledged rate is its throughput.
 ramp: {rates: [300, 1000000], times: 1000}
 record: histogram

@@ -18,4 +18,7 @@ load: {rate: 37, size: 200}
 modes:
   - {name: all, role: baseline, acks: all, label: Rackspan, topic: {min.insync.racks: 2}}
   - {name: stock, role: stock, distribution: stock, acks: all, label: stock Kafka}
+  - {name: stock-tuned, distribution: stock, acks: all, label: tuned stock Kafka, tuned: true}
+search:
+  settings: {max.in.flight.requests.per.connection: [1], linger.ms: [5, 25, 125], batch.size: [128k]}
 blocks: {rounds: 6, spare: 2, seconds: 3, settle: 1, warmup: 15}

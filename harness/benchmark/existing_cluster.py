@@ -10,6 +10,7 @@ import zipfile
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -20,10 +21,12 @@ from harness.benchmark.load_clients import LoadClients, load_clients, priority
 from harness.benchmark.mode_run import ModeClients, client_jvm, producers
 from harness.benchmark.modes import QUORUM, Mode
 from harness.benchmark.run import create_run, measure
+from harness.benchmark.tuner import Tuner
 from harness.common.errors import usage_error
 from harness.common.progress import Progress
 from harness.distribution.locate import Distribution, find
 from harness.load.client import LoadClient
+from harness.load.command import Produce
 from harness.load.own_topics import OwnTopics
 from harness.spec.rackspan_level import FEATURE
 
@@ -134,8 +137,9 @@ def run_existing(
             spec = _reported(workload, cluster, created) | {"campaign": campaign or {}}
             run.update(spec=spec | {"bootstrap": target.bootstrap, "topic_prefix": prefix}, versions=versions)
             seed = int(run.manifest["seed"])
-            with progress.step(f"{len(workload.modes)} clients started"):
-                mode_runs = [_start(workload, mode, target, cluster, load, prefix, seed) for mode in workload.modes]
+            tuner = Tuner(workload, progress)
+            with tuner.starting(run, f"{len(workload.modes)} clients started"):
+                mode_runs = [_start(tuner, mode, target, cluster, load, prefix, seed) for mode in workload.modes]
             measure(run, workload, mode_runs, seed, progress, moves.check)
             run.update(spec=run.manifest["spec"] | {"warnings": [*spec["warnings"], *moves.warnings()]})
             with progress.step("clients stopped"):
@@ -200,7 +204,7 @@ def _checked_replication(workload: ExistingWorkload, cluster: _Connected) -> int
 
 
 def _start(
-    workload: ExistingWorkload,
+    tuner: Tuner,
     mode: Mode,
     target: ExistingCluster,
     cluster: _Connected,
@@ -208,14 +212,15 @@ def _start(
     prefix: str,
     seed: int,
 ) -> ModeClients:
-    wanted = [
-        replace(produce, topic=prefix + produce.topic, command_config=target.command_config)
-        for produce in producers(workload, mode, target.bootstrap, seed)
-    ]
-    jvm = client_jvm(workload, "full")
-    return _ExistingModeRun(
-        mode, tuple(load.start(produce, cluster, jvm=jvm, nice=priority(), jars=target.jars) for produce in wanted)
-    )
+    def wanted(of: Mode) -> list[Produce]:
+        return [
+            replace(produce, topic=prefix + produce.topic, command_config=target.command_config)
+            for produce in producers(tuner.workload, of, target.bootstrap, seed)
+        ]
+
+    options: dict[str, Any] = {"jvm": client_jvm(tuner.workload, "full"), "nice": priority(), "jars": target.jars}
+    mode = tuner.tuned(mode, wanted(mode)[0], partial(load.unrecorded, cluster=cluster, **options))
+    return _ExistingModeRun(mode, tuple(load.start(produce, cluster, **options) for produce in wanted(mode)))
 
 
 def _reported(workload: ExistingWorkload, cluster: _Connected, created: dict[str, dict[str, Any]]) -> dict[str, Any]:

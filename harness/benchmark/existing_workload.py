@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 from pydantic import Field, ValidationInfo, field_validator, model_validator
@@ -69,7 +69,8 @@ class ExistingWorkload(Workload):
 
     @model_validator(mode="after")
     def _has_no_secrets(self) -> ExistingWorkload:
-        places: dict[_Path, dict[str, str]] = {("load",): self.load.settings}
+        places: dict[_Path, Iterable[str]] = {("load",): self.load.settings}
+        places |= {("search",): self.search.settings} if self.search else {}
         places |= {("modes", number): mode.settings for number, mode in enumerate(self.modes)}
         for path, settings in places.items():
             for name in settings:

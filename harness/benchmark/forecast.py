@@ -31,7 +31,16 @@ def seconds(workload: Workload) -> float:
     nodes = 0 if isinstance(workload, ExistingWorkload) else sum(spec.racks.values()) + spec.controllers
     clusters = len({mode.cluster_key for mode in workload.modes})
     before = clusters * (nodes * _NODE_START_S + plan.warmup_in_turns) + modes * _CLIENT_START_S + plan.warmup
-    return before + plan.rounds * modes * block_seconds(workload)
+    return before + _search_seconds(workload) + plan.rounds * modes * block_seconds(workload)
+
+
+def _search_seconds(workload: Workload) -> float:
+    plan, search = workload.blocks, workload.search
+    if search is None:
+        return 0
+    searches = sum(mode.tuned and mode.role not in ("control", "stock-control") for mode in workload.modes)
+    each = _CLIENT_START_S + plan.settle + (search.seconds or plan.seconds)
+    return searches * (plan.warmup + search.most_tries * each)
 
 
 def schedule_seconds(workload: Workload) -> float:

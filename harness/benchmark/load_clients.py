@@ -85,6 +85,25 @@ class LoadClients:
         self._run.event("note", "producer", "point", {**line, "cluster": cluster.name})
         return process
 
+    @contextmanager
+    def unrecorded(
+        self,
+        produce: Produce,
+        cluster: ClientTarget,
+        *,
+        jvm: tuple[str, ...] = (),
+        nice: int = 0,
+        beside: KafkaNode | None = None,
+        jars: Sequence[Path] = (),
+    ) -> Iterator[LoadClient]:
+        """Runs a producer like `start`, during the block. Only its log goes into the run folder."""
+        log = self._run.logs / f"{produce.producer}-unrecorded.log"
+        with tempfile.TemporaryDirectory(dir=self._folder) as folder:
+            args = replace(produce, out=Path(folder, "records"), control=True).args()
+            with self._run_client(args, cluster, log, jvm=jvm, nice=nice, beside=beside, jars=jars) as client:
+                client.wait_line("started", 60)
+                yield client
+
     def _run_client(
         self,
         args: Sequence[str],

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from functools import partial
 from itertools import cycle, islice
 from pathlib import Path
 
@@ -11,19 +12,19 @@ from confluent_kafka import KafkaException
 from harness.admin.topics import Topics
 from harness.benchmark.forecast import schedule_seconds
 from harness.benchmark.load_clients import LoadClients, priority
+from harness.benchmark.tuner import Tuner
 from harness.benchmark.workload import Mode, Workload
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError
 from harness.common.jvm_flags import QUICK
-from harness.common.wait import Pending, wait_for
-from harness.load.client import LoadClient, LoadClientError
+from harness.load.client import LoadClient
+from harness.load.client import wait_answered as wait_answered
 from harness.load.command import Produce
 from harness.recording import electable_sets
 
 _JVM = {"quick": QUICK, "full": ("-XX:+UseSerialGC",)}
 _HEAP, _RAMP_HEAP = "-Xmx256m", "-Xmx640m"  # beyond what a mode can do, producers' buffers are full
 _HERE = ("local", "netns")  # backends whose processes are those of this machine
-_ANSWERED_S = 120  # delivery.timeout.ms
 
 
 class ModeClients:
@@ -105,8 +106,13 @@ class ModeRun(ModeClients):
         return [process.pid for process in processes if process is not None]
 
 
-def start_mode(workload: Workload, mode: Mode, cluster: KafkaCluster, load: LoadClients, seed: int) -> ModeRun:
-    """Creates the topics of a mode and starts its clients, paused. Raises RackspanError."""
+def start_mode(
+    workload: Workload, mode: Mode, cluster: KafkaCluster, load: LoadClients, seed: int, tuner: Tuner | None = None
+) -> ModeRun:
+    """Creates the topics of a mode, lets the tuner choose its settings, and starts its clients, paused.
+
+    Raises RackspanError.
+    """
     broken = {n.id for n in workload.faulted(cluster.plan.brokers)}
     # A client that asks a paused broker for metadata waits for it: it never hears of one before it is warm.
     bootstrap = ",".join(n.endpoint for n in cluster.plan.brokers if n.id not in broken)
@@ -127,6 +133,10 @@ def start_mode(workload: Workload, mode: Mode, cluster: KafkaCluster, load: Load
             ) from e
     leader = cluster.node(next(n.name for n in cluster.plan.brokers if n.id == replicas[0][0]))
     jvm = client_jvm(workload, cluster.state.spec.jvm)
+    if tuner and mode.tuned:
+        cluster.wait_in_sync()
+        start = partial(load.unrecorded, cluster=cluster, jvm=jvm, nice=priority(), beside=leader)
+        mode = tuner.tuned(mode, producers(workload, mode, bootstrap, seed)[0], start)
     clients = tuple(
         load.start(produce, cluster, jvm=jvm, nice=priority(), beside=leader)
         for produce in producers(workload, mode, bootstrap, seed)
@@ -142,7 +152,7 @@ def client_jvm(workload: Workload, kind: str) -> tuple[str, ...]:
 def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list[Produce]:
     """The producer of a mode that is measured, and its background producer where it has one."""
     # A partitioner has no effect on records that name their partition. All modes must spread their records alike.
-    given = (name for other in workload.modes for name in workload.load.settings | other.settings)
+    given = workload.producer_setting_names
     keyed = workload.key_distribution != "none"
     spread = "sticky" if keyed or any(name.startswith("partitioner.") for name in given) else "round-robin"
     measured = Produce(
@@ -175,13 +185,3 @@ def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list
     name, topic = f"{mode.name}-background", mode.topics[-1]
     # Another seed: with the same one both would draw their gaps from the same numbers.
     return [measured, replace(measured, producer=name, topic=topic, acks=acks, rate=rate, seed=seed + 1)]
-
-
-def wait_answered(client: LoadClient) -> None:
-    """Waits until a paused client has a response for every record."""
-
-    def probe() -> bool | Pending:
-        left = client.totals(_ANSWERED_S)["unanswered"]
-        return left == 0 or Pending(f"{left} records without a response")
-
-    wait_for("the client's last responses", probe, _ANSWERED_S, every=0.005, at_once=LoadClientError)

@@ -72,6 +72,7 @@ class Mode(Strict):
     topic: TopicSettings = Field(default_factory=dict, description="settings of its topic, over the workload's")
     broker: NodeSettings = Field(default_factory=dict, description="settings of its brokers, over the cluster's")
     settings: LoadSettings = Field(default_factory=dict, description="settings of its producers, over the load's")
+    tuned: bool = Field(False, description="its producers also get the best settings of the workload's `search`")
     background: Background | None = None
 
     def check_distribution(self, path: tuple[str | int, ...]) -> None:
@@ -116,5 +117,5 @@ class Mode(Strict):
         """Name of the mode in reports."""
         level = [] if self.level is None else [f"level {self.level}"]
         settings = [f"{k}={v}" for own in (self.topic, self.broker, self.settings) for k, v in own.items()]
-        parts = [self.distribution, *level, f"acks={self.acks}", *settings]
+        parts = [self.distribution, *level, f"acks={self.acks}", *settings, "tuned" if self.tuned else ""]
         return self.label or " ".join(filter(None, parts))

@@ -19,13 +19,14 @@ from harness.benchmark.cpu_usage import CpuTicks
 from harness.benchmark.load_clients import LoadClients, load_clients
 from harness.benchmark.stock_twin import (
     PRODUCER,
+    SHORT_PRODUCER,
     Pair,
     StockTwin,
     in_each,
     running_side,
+    short_session_twin,
     stock_spec,
     stock_twin,
-    topic_of,
 )
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.progress import Progress
@@ -81,12 +82,14 @@ def run_outage(
     progress: Progress | None = None,
     with_stock: bool = False,
     pair: Pair | None = None,
+    short_sessions: bool = False,
 ) -> Path:
     """Brings a cluster up, takes racks away under load, and returns the run folder; about 70 s.
 
     Three producers with acks=all differ in patience: one waits through the outage, one gives a record up after 3 s, one
     never retries and so shows every refusal as it comes. `with_stock` adds a stock cluster with the same
     producers, and needs the local backend. With a `pair`, its clusters are used instead of new ones.
+    `short_sessions` adds another stock cluster, with short broker sessions and the first producer, for the first fault.
     Raises RackspanError; the run folder is then marked failed.
     """
     progress = progress or Progress()
@@ -108,6 +111,7 @@ def run_outage(
         nullcontext(pair.rackspan) if pair else running_side(spec, progress) as side,
         load_clients(run, side.resident) as load,
         ExitStack() as stack,
+        ExitStack() as first_fault,
     ):
         cluster, resident = side.cluster, side.resident
         run.update(versions=cluster.distribution.versions("distribution"), patches=cluster.distribution.patches)
@@ -119,10 +123,13 @@ def run_outage(
             topics.create(topic, replicas, min_insync_racks=NEEDED, min_insync_replicas=2)
         twin = stock_twin(spec, run, progress, pair.stock if pair else None)
         stock = stack.enter_context(twin) if with_stock or pair else None
-        if stock:
-            for topic in (topic_of(TOPIC), _WARM_UP):
-                stock.create(topic, replicas)
-            stock.cluster.wait_in_sync()
+        is_tuned = stock and short_sessions and SPARE_RACK in racks
+        tuned = first_fault.enter_context(short_session_twin(spec, run, progress)) if is_tuned else None
+        twins = [each for each in (stock, tuned) if each]
+        for each in twins:
+            for topic in (each.topic_of(TOPIC), _WARM_UP):
+                each.create(topic, replicas)
+            each.cluster.wait_in_sync()
         cluster.wait_in_sync()
         with progress.step("effects of rack losses predicted"):
             predicted_losses.record(cluster, run, [TOPIC])
@@ -132,19 +139,28 @@ def run_outage(
         stack.callback(sampler.stop)
         with progress.step("brokers and client warmed up"), ExitStack() as warming:
             warming.enter_context(_warming_up(resident, cluster, run, 3 * rate))
-            if stock:
-                warming.enter_context(_warming_up(stock.resident, stock.cluster, run, 3 * rate))
+            for each in twins:
+                warming.enter_context(_warming_up(each.resident, each.cluster, run, 3 * rate))
             pause(times.warm_up)
         with progress.step("producers started"):
-            witness = _start(load, cluster, rate, stock)
-        _story([cluster, *([stock.cluster] if stock else [])], topics, run, witness, times, progress)
+            witness = _start(load, cluster, rate, stock, tuned)
+        clusters = [cluster, *(each.cluster for each in twins)]
+
+        def retire_tuned() -> None:
+            if tuned:
+                tuned.load.stop()
+                tuned.load.read_back(tuned.topic_of(TOPIC), tuned.cluster)
+                clusters.remove(tuned.cluster)
+                first_fault.close()
+
+        _story(clusters, topics, run, witness, times, progress, retire_tuned)
         with progress.step("producers stopped"):
             load.stop()
             if stock:
                 stock.load.stop()
         with progress.step("topic read back"):
             rows = load.read_back(TOPIC, cluster)
-            rows += stock.load.read_back(topic_of(TOPIC), stock.cluster) if stock else 0
+            rows += stock.load.read_back(stock.topic_of(TOPIC), stock.cluster) if stock else 0
         progress.note(f"{rows} records read back")
     return run.path
 
@@ -185,7 +201,9 @@ def _losing_racks(
             run.event("fault", f"{name} healed", "point", data)
 
 
-def _start(load: LoadClients, cluster: KafkaCluster, rate: float, stock: StockTwin | None) -> LoadClient:
+def _start(
+    load: LoadClients, cluster: KafkaCluster, rate: float, stock: StockTwin | None, tuned: StockTwin | None
+) -> LoadClient:
     """The producers, sending from the same moment on; returns the one that never retries."""
     plain = Produce("patient", cluster.bootstrap, TOPIC, Path(), rate=rate, start_paused=True, close_seconds=20)
     requested = [
@@ -195,7 +213,9 @@ def _start(load: LoadClients, cluster: KafkaCluster, rate: float, stock: StockTw
     ]
     started = [load.start(produce, cluster) for produce in requested]
     names = [PRODUCER, *(f"{PRODUCER}-{produce.producer}" for produce in requested[1:])]
-    for process in [*started, *(map(stock.start_like, requested, names) if stock else [])]:
+    on_stock = list(map(stock.start_like, requested, names)) if stock else []
+    on_stock += [tuned.start_like(requested[0], SHORT_PRODUCER)] if tuned else []
+    for process in [*started, *on_stock]:
         process.resume()
     return started[-1]
 
@@ -207,6 +227,7 @@ def _story(
     witness: LoadClient,
     times: Stretches,
     progress: Progress,
+    after_first_fault: Callable[[], None],
 ) -> None:
     cluster = clusters[0]
     with run.phase("steady"), progress.step(f"steady for {times.steady:g} s"):
@@ -224,6 +245,7 @@ def _story(
                     _wait_fenced(other, SPARE_RACK)
                 _acknowledged(witness, _total(witness))
                 pause(times.steady)
+            after_first_fault()
         rejected = _rejected(witness)
         lose(LOST_RACK)
         with run.phase("refused"), progress.step(f"rack {LOST_RACK} down, writes rejected for {times.refused:g} s"):

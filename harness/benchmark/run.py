@@ -19,6 +19,7 @@ from harness.benchmark.mode_run import ModeClients, ModeRun, start_mode
 from harness.benchmark.modes import ClusterKey, Mode
 from harness.benchmark.plan import fault_first, planned, take_turns, warmups
 from harness.benchmark.stalls import stall_seed, stalled
+from harness.benchmark.tuner import Tuner
 from harness.benchmark.validity import late, reasons, saturated, too_late
 from harness.benchmark.workload import BlockFault, Limits, Ramp, Workload
 from harness.cluster.kafka_cluster import KafkaCluster
@@ -77,12 +78,13 @@ def run_bench(
             patches=list(dict.fromkeys(name for c in clusters.values() for name in c.distribution.patches)),
         )
         load = stack.enter_context(load_clients(run))
-        with progress.step(f"{len(workload.modes)} topics created and clients started"):
-            mode_runs = [start_mode(workload, mode, clusters[mode.cluster_key], load, seed) for mode in workload.modes]
-            for cluster in clusters.values():
-                cluster.wait_in_sync()
         for cluster in clusters.values():
             cluster.progress = Progress()  # one line a block is enough
+        tuner = Tuner(workload, progress)
+        with tuner.starting(run, f"{len(workload.modes)} topics created and clients started"):
+            mode_runs = [start_mode(workload, m, clusters[m.cluster_key], load, seed, tuner) for m in workload.modes]
+            for cluster in clusters.values():
+                cluster.wait_in_sync()
         measure(run, workload, mode_runs, seed, progress)
         with progress.step("clients stopped"):
             load.stop()
@@ -98,8 +100,7 @@ def create_run(
 ) -> RunFolder:
     """Creates the run folder with the plan of the benchmark, and with a random seed if none is given."""
     seed = random.SystemRandom().randrange(1 << 31) if seed is None else seed
-    given = {name for mode in workload.modes for name in workload.load.settings | mode.settings}
-    if foreign := sorted(given - kafka_settings.types("producer").keys()):
+    if foreign := sorted(workload.producer_setting_names - kafka_settings.types("producer").keys()):
         progress.note(f"warning: not known as producer settings, and passed on for plugins: {', '.join(foreign)}")
     name = f"bench-{workload.name}"
     plan = planned(workload, seed, earlier_runs(runs, name, str((campaign or {}).get("id", ""))))

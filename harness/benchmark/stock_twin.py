@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, nullcontext
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from harness.admin.topics import Topics
 from harness.benchmark.load_clients import LoadClients, load_clients, resident_of
@@ -17,9 +17,11 @@ from harness.load.command import Produce
 from harness.load.resident import ResidentClient
 from harness.run_folder.run_folder import RunFolder
 from harness.spec.cluster_spec import ClusterSpec
+from harness.spec.profiles import short_sessions
 
 PRODUCER = "stock"
 EVENT = "stock-comparison"
+SHORT_PRODUCER = "stock-short-sessions"
 
 
 @dataclass(frozen=True)
@@ -46,6 +48,12 @@ class StockTwin:
     resident: ResidentClient
     load: LoadClients
     run: RunFolder
+    # The broker settings in which it differs from the cluster that it is compared with.
+    settings: Mapping[str, str] = field(default_factory=dict)
+
+    def topic_of(self, topic: str) -> str:
+        """Its name for a topic of the other cluster."""
+        return f"{topic_of(topic)}-tuned" if self.settings else topic_of(topic)
 
     def create(self, topic: str, replicas: Sequence[Sequence[int]]) -> None:
         """Creates a topic that requires two replicas, the nearest that stock Kafka has to requiring two racks."""
@@ -53,8 +61,9 @@ class StockTwin:
 
     def start_like(self, produce: Produce, name: str = PRODUCER) -> LoadClient:
         """Starts a producer with the same settings, and notes that the report is to compare the two."""
-        self.run.event("note", EVENT, "point", {"producer": name, "compared_with": produce.producer})
-        copy = replace(produce, producer=name, bootstrap=self.cluster.bootstrap, topic=topic_of(produce.topic))
+        tuning = {"settings": dict(self.settings)} if self.settings else {}
+        self.run.event("note", EVENT, "point", {"producer": name, "compared_with": produce.producer, **tuning})
+        copy = replace(produce, producer=name, bootstrap=self.cluster.bootstrap, topic=self.topic_of(produce.topic))
         return self.load.start(copy, self.cluster)
 
 
@@ -101,6 +110,19 @@ def stock_twin(
         run.update(versions=run.manifest["versions"] | side.cluster.distribution.versions("stock"))
         side.cluster.progress = Progress()  # its later steps repeat those of the other cluster
         yield StockTwin(side.cluster, side.resident, load, run)
+
+
+@contextmanager
+def short_session_twin(spec: ClusterSpec, run: RunFolder, progress: Progress) -> Iterator[StockTwin]:
+    """Runs a stock twin of `spec` with short broker sessions during the block. Raises RackspanError."""
+    sessions = short_sessions()
+    changes = {"name": f"{spec.name[:34]}-short", "settings": spec.settings | sessions}
+    with (
+        running_side(stock_spec(spec).model_copy(update=changes), progress) as side,
+        load_clients(run, side.resident) as load,
+    ):
+        side.cluster.progress = Progress()
+        yield StockTwin(side.cluster, side.resident, load, run, sessions)
 
 
 def in_each(clusters: Sequence[KafkaCluster], action: Callable[[KafkaCluster], object]) -> None:

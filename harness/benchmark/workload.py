@@ -14,6 +14,7 @@ from harness.benchmark.load_plan import Load as Load
 from harness.benchmark.modes import Background as Background
 from harness.benchmark.modes import Mode as Mode
 from harness.benchmark.modes import Role as Role
+from harness.benchmark.search import Search
 from harness.common.errors import environment_error, usage_error
 from harness.common.paths import project_root
 from harness.common.validation import Strict, read_yaml, unknown, validated
@@ -113,6 +114,7 @@ class Workload(Strict):
     modes: list[Mode] = Field(min_length=2, max_length=100)
     control: bool = Field(True, description="`rackspan bench` measures the baseline twice if no mode is the control")
     blocks: Blocks = Blocks()  # type: ignore[call-arg]
+    search: Search | None = None
     fault: BlockFault | None = None
     stalls: Stalls | None = None
     ramp: Ramp | None = None
@@ -213,6 +215,23 @@ class Workload(Strict):
             raise InvalidValue(["load", "keys"], "a compacted topic rejects records without a key")
         return self
 
+    @model_validator(mode="after")
+    def _search_fits(self) -> Workload:
+        tuned = [number for number, mode in enumerate(self.modes) if mode.tuned]
+        if tuned and self.search is None:
+            raise InvalidValue(["modes", tuned[0], "tuned"], "it needs a `search` with the settings to try")
+        if self.search and not tuned:
+            raise InvalidValue(["search"], "no mode uses it; give one `tuned: true`")
+        if self.search and self.search.objective == "throughput" and self.load.unanswered_kib is None:
+            raise InvalidValue(["search", "objective"], "throughput needs a closed loop; set `load.unanswered_kib`")
+        return self
+
+    @property
+    def producer_setting_names(self) -> set[str]:
+        """The producer settings that the load, a mode or the search names."""
+        searched = self.search.settings if self.search else {}
+        return {*self.load.settings, *searched, *(name for mode in self.modes for name in mode.settings)}
+
     def _is_compacted(self) -> bool:
         defaults = self.cluster.settings | self.cluster.broker
         settings = [defaults | mode.broker | self.topic.settings | mode.topic for mode in self.modes]
@@ -287,14 +306,17 @@ class Workload(Strict):
         return {rack: state.link(own, rack).ms for rack in racks if rack != own}
 
     def changed(self, *, rounds: int | None, seconds: float | None, warmup: float | None) -> Workload:
-        """A copy with other lengths; a fault then lasts as long as a block, and there are no spare rounds."""
+        """A copy with other lengths; faults and tries then last as long as a block, and there are no spare rounds."""
         given = {"rounds": rounds, "seconds": seconds, "warmup": warmup, "spare": None if rounds is None else 0}
         given["warmup_in_turns"] = None if warmup is None else 0
         blocks = self.blocks.model_copy(update={k: v for k, v in given.items() if v is not None})
         fault = self.fault
         if fault is not None and seconds is not None:
             fault = fault.model_copy(update={"seconds": seconds})
-        return self.model_copy(update={"blocks": blocks, "fault": fault})
+        search = self.search
+        if search is not None and seconds is not None:
+            search = search.model_copy(update={"seconds": None})
+        return self.model_copy(update={"blocks": blocks, "fault": fault, "search": search})
 
 
 def load(name: str) -> Workload:

@@ -11,6 +11,7 @@ from typing import Annotated, Literal
 import typer
 
 from harness.benchmark import workload
+from harness.benchmark.search import Search
 from harness.benchmark.workload import Workload
 from harness.cli import report
 from harness.cli.measured import require_measured
@@ -44,8 +45,16 @@ QUICK_TURNS = 12.0
 QUICK_WARMUP, SPARE_ROUNDS = 4.0, 2
 # Both comparisons get their 10,000 records per mode from a higher rate. One producer sends them in few requests, and
 # they are small enough that stock Kafka keeps up with batches of the default size.
-FAR_RATE, FAR_SECONDS = 337.0, 5.0
-ONE_PRODUCER_RATE, ONE_PRODUCER_SIZE, ONE_PRODUCER_SECONDS, ONE_PRODUCER_WARMUP = 853.0, 64, 2.0, 6.0
+FAR_RATE, FAR_SECONDS = 421.0, 4.0
+ONE_PRODUCER_RATE, ONE_PRODUCER_SIZE, ONE_PRODUCER_SECONDS, ONE_PRODUCER_WARMUP = 1123.0, 64, 1.5, 4.0
+# Stock Kafka answers one request of a connection in each round trip. The search tries the settings that keep requests
+# from queueing there. The producers start from Kafka's default linger.ms.
+ONE_PRODUCER_SETTLE, ONE_PRODUCER_SETTINGS = 0.6, {"linger.ms": "5"}
+ONE_PRODUCER_SEARCH = {
+    "settings": {"max.in.flight.requests.per.connection": [1], "linger.ms": [0, 110], "batch.size": ["128k"]},
+    "seconds": 1,
+    "passes": 1,
+}
 
 
 def comparisons() -> tuple[Workload, Workload]:
@@ -62,13 +71,13 @@ def shortened() -> tuple[Workload, Workload, Workload]:
     modes = [mode for mode in paused.modes if mode.role != "least"]
     paused = paused.model_copy(update={"modes": modes, "fault": paused.fault.model_copy(update={"recover": 1})})
     one = workload.load(ONE_PRODUCER).with_control()
-    one = one.model_copy(
-        update={"load": one.load.model_copy(update={"rate": ONE_PRODUCER_RATE, "size": ONE_PRODUCER_SIZE})}
-    )
+    load = {"rate": ONE_PRODUCER_RATE, "size": ONE_PRODUCER_SIZE, "settings": ONE_PRODUCER_SETTINGS}
+    search = Search.model_validate(ONE_PRODUCER_SEARCH)
+    one = one.model_copy(update={"load": one.load.model_copy(update=load), "search": search})
     return (
         _with_blocks(far, seconds=FAR_SECONDS, warmup=QUICK_WARMUP),
         _with_blocks(paused),
-        _with_blocks(one, seconds=ONE_PRODUCER_SECONDS, warmup=ONE_PRODUCER_WARMUP),
+        _with_blocks(one, seconds=ONE_PRODUCER_SECONDS, settle=ONE_PRODUCER_SETTLE, warmup=ONE_PRODUCER_WARMUP),
     )
 
 
@@ -154,7 +163,9 @@ def run(
     if warmup is not None:
         stretches = replace(stretches, warm_up=min(warmup, stretches.warm_up))
     with running_pair(spec, progress) as pair:
-        outage = run_outage(report.runs_folder(), pair=pair, rate=rate, stretches=stretches, progress=progress)
+        outage = run_outage(
+            report.runs_folder(), pair=pair, short_sessions=True, rate=rate, stretches=stretches, progress=progress
+        )
         loss = run_site_loss(report.runs_folder(), pair, rate=rate, seconds=block or LOSS_SECONDS, progress=progress)
     runs = [loss, outage, compare(report.runs_folder(), far, paused, progress)]
     if beside_stock := _with_delays(report.runs_folder(), one_producer, "skipping the stock comparison", progress):

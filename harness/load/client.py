@@ -12,8 +12,10 @@ from pathlib import Path
 from typing import Any, Self
 
 from harness.common.errors import Exit, RackspanError
+from harness.common.wait import Pending, wait_for
 
 Status = Callable[[dict[str, Any]], None]
+_ANSWERED_S = 120  # delivery.timeout.ms
 
 
 class LoadClientError(RackspanError):
@@ -67,13 +69,17 @@ class LoadClient(ABC):
 
     def end(self, timeout: float = 10) -> dict[str, Any]:
         """Ends the window; returns the totals until now and lag_p99_us, how late its records were sent, and of a client
-        that counts also its seconds and p99_us so far.
+        that counts also its seconds, p50_us, p99_us and consumed_p50_us so far.
         """
         return self._steer("end", "ended", timeout)
 
     def totals(self, timeout: float = 10) -> dict[str, Any]:
-        """The numbers of records until now: sent, acked, unanswered, and errors by name."""
+        """The numbers of records until now: sent, acked, unanswered, errors by name, and any that were consumed."""
         return self._steer("totals", "totals", timeout)
+
+    def time_cycles(self, seconds: float, timeout: float = 180) -> float:
+        """Lets the jobs of `Cycles` commit for so long; returns the mean seconds of a cycle."""
+        return float(self._steer(f"measure {seconds:.3f}", "measured", seconds + timeout)["cycle_s"])
 
     def compression_rate(self, timeout: float = 10) -> float:
         """Compressed size / uncompressed size of the batches of the last 30 to 60 s; 0 without any."""
@@ -164,3 +170,13 @@ class LoadClient(ABC):
             do=f"read {self.log}",
             code=Exit.FAILED if ended else Exit.TIMEOUT,
         )
+
+
+def wait_answered(client: LoadClient) -> None:
+    """Waits until a paused client has a response for every record."""
+
+    def probe() -> bool | Pending:
+        left = client.totals(_ANSWERED_S)["unanswered"]
+        return left == 0 or Pending(f"{left} records without a response")
+
+    wait_for("the client's last responses", probe, _ANSWERED_S, every=0.005, at_once=LoadClientError)

@@ -57,6 +57,7 @@ class Produce:
     secret; the other values take precedence over it.
     With `compressibility`, values are random except for that share; with `payload_file` they hold its lines. The
     checker can verify values only without both. `keys` is uniform or skewed, over `key_count` keys, or constant.
+    `consume_from`: the process reads the committed copies of its records from that topic.
     """
 
     producer: str
@@ -92,6 +93,7 @@ class Produce:
     payload_file: Path | None = None
     keys: str | None = None
     key_count: int | None = None
+    consume_from: str | None = None
 
     @property
     def consumed(self) -> Path:
@@ -133,6 +135,7 @@ class Produce:
             "payload-file": self.payload_file,
             "keys": self.keys,
             "key-count": self.key_count,
+            "consume-from": self.consume_from,
         }
         return ["produce", *_flags(options), *_properties(self.properties)]
 
@@ -184,6 +187,38 @@ class Copy:
             "acks": self.acks,
         }
         return ["copy", *_flags(options), *_properties(self.properties)]
+
+
+@dataclass(frozen=True)
+class Streams:
+    """Copies one topic into another with Kafka Streams and exactly_once_v2 until it is stopped."""
+
+    job: str
+    bootstrap: str
+    source: str
+    target: str
+    properties: Mapping[str, str] = field(default_factory=dict)
+
+    def args(self) -> list[str]:
+        """Arguments of the main class."""
+        options = {"job": self.job, "bootstrap": self.bootstrap, "from": self.source, "to": self.target}
+        return ["streams", *_flags(options), *_properties(self.properties)]
+
+
+@dataclass(frozen=True)
+class Cycles:
+    """Exactly-once jobs that never wait for input. They commit only during `LoadClient.time_cycles`."""
+
+    job: str
+    bootstrap: str
+    topic: str
+    jobs: int = 1
+    properties: Mapping[str, str] = field(default_factory=dict)
+
+    def args(self) -> list[str]:
+        """Arguments of the main class."""
+        options = {"job": self.job, "bootstrap": self.bootstrap, "topic": self.topic, "jobs": self.jobs}
+        return ["cycles", *_flags(options), *_properties(self.properties)]
 
 
 @dataclass(frozen=True)

@@ -61,3 +61,8 @@ def internal_topics(brokers: int) -> dict[str, str]:
         "share.coordinator.state.topic.replication.factor": replicas,
         "share.coordinator.state.topic.min.isr": least,
     }
+
+
+def short_sessions(milliseconds: int = 2000) -> dict[str, str]:
+    """The settings of all nodes with which stock Kafka fences a silent broker after that time."""
+    return {"broker.session.timeout.ms": str(milliseconds), "broker.heartbeat.interval.ms": str(milliseconds // 5)}

@@ -11,7 +11,7 @@ import pyarrow as pa
 
 from spark_analysis.errors import AnalysisError
 from spark_analysis.input import schemas
-from spark_analysis.report import first_screen, outage, outage_raw, words
+from spark_analysis.report import first_screen, outage, outage_raw, tuning, words
 from spark_analysis.report.benchmark import conditions, page_section
 from spark_analysis.report.benchmark import raw as bench_raw
 from spark_analysis.report.benchmark.headline import headline, promises
@@ -90,12 +90,14 @@ def part(raw: AnyRaw) -> Section:
     if isinstance(raw, Raw):
         measured = page_section.section(raw)
         found["bench"] = measured.data
-        found["findings"] = words.bench_findings(measured.data)
+        found["findings"] = tuning.findings(measured.data) + words.bench_findings(measured.data)
         found["findings"] += conditions.findings(found["spec"], measured.data["compression"])
         found["warnings"] += bench_warnings(raw.id, measured.data)
         return Section(found, measured.tables)
     if isinstance(raw, ScorecardRaw):
-        found[SCORECARD] = scorecard_table.scorecard(raw.samples())
+        found[SCORECARD] = scorecard_table.scorecard(
+            raw.samples(), raw.notes("search"), raw.notes("failure"), raw.sections
+        )
         found["findings"] = scorecard_table.findings(found[SCORECARD])
         return Section(found, {f"{SCORECARD}_{name}": table for name, table in raw.tables.items()})
     timed = outage.section(raw)

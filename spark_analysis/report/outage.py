@@ -38,10 +38,12 @@ def section(raw: OutageRaw) -> Section:
     if setups := site_loss.compared(raw):
         data |= {"setups": setups, "summary": "", "durability": _of_rackspan(data["durability"], on_stock)}
     elif names := stock_comparison.note(raw.events):
-        data["stock"] = stock_comparison.faults(segments, raw.waits, names)
+        tuned = stock_comparison.tuned(raw.events)
+        undrawn = [tuned["producer"]] if tuned else []
+        data["stock"] = stock_comparison.faults(segments, raw.waits, names, tuned)
         data["summary"] += f" {stock_comparison.summary(data['stock'])}"
-        data["series"] |= _by_cluster(raw.fates, on_stock)
-        data["stock_producers"] = len(on_stock)
+        data["series"] |= _by_cluster(raw.fates, on_stock, undrawn)
+        data["stock_producers"] = len(on_stock) - len(undrawn)
     return Section(data, {"fates": fates, "latency_over_time": raw.over_time, "outcomes": outcomes})
 
 
@@ -53,12 +55,13 @@ def _of_rackspan(durability: dict[str, Any], on_stock: list[str]) -> dict[str, A
     return {**durability, "producers": ours, "totals": totals, "on_stock": theirs}
 
 
-def _by_cluster(fates: pa.Table, stock_producers: list[str]) -> dict[str, list[dict[str, Any]]]:
-    """The series of outcomes without the stock producers, and of those alone."""
+def _by_cluster(fates: pa.Table, stock_producers: list[str], undrawn: list[str]) -> dict[str, list[dict[str, Any]]]:
+    """The series of outcomes without the stock producers, and of those alone, except for the `undrawn`."""
     on_stock = pc.field("producer").isin(stock_producers)
+    drawn = pc.field("producer").isin([name for name in stock_producers if name not in undrawn])
     return {
         name: summed(fates.filter(chosen), "records", "bucket", "outcome", "cause").to_pylist()
-        for name, chosen in (("fates", ~on_stock), ("stock", on_stock))
+        for name, chosen in (("fates", ~on_stock), ("stock", drawn))
     }
 
 

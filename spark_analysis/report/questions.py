@@ -8,11 +8,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from spark_analysis.report import words
+from spark_analysis.report import tuning, words
 from spark_analysis.statistics.counts import is_answered
 
 Part = dict[str, Any]
-_DRAWN = ("stock", "baseline", "candidate")
 _NOISY = " (noisy: the machine was busy)"
 
 
@@ -63,21 +62,30 @@ def _stall(part: Part) -> dict[str, Any] | None:
     row = next((row for row in faults if row["stock"]["acknowledged"] and row["rackspan"]["acknowledged"]), None)
     if row is None:
         return None
-    theirs, ours = row["stock"]["longest_s"], row["rackspan"]["longest_s"]
+    variants = [("Stock Kafka", "stock", row["stock"]), ("Rackspan", "baseline", row["rackspan"])]
+    is_default = part["spec"].get("cluster", {}).get("profile") == "kafka-defaults"
+    note = "The rack's brokers were killed once, on each cluster at the same time. Stock Kafka and Rackspan had the "
+    note += "same producers" + (" and Kafka's default timeouts." if is_default else " and timeouts.")
+    theirs = f"{words.seconds(row['stock']['longest_s'])} on stock Kafka"
+    if tuned := row.get("tuned"):
+        variants.insert(1, ("Stock Kafka, short sessions", "tuned", tuned))
+        theirs += f", for {words.seconds(tuned['longest_s'])} on stock Kafka with short sessions,"
+        note += (
+            f" Short sessions are {tuning.named(tuned['settings'])}. Shorter ones reduce the stall further, but Kafka "
+            "fences every broker that pauses for longer than its session."
+        )
     bars = [
-        {"label": label, "role": role, "value": value, "text": words.seconds(value)}
-        for label, role, value in (("Stock Kafka", "stock", theirs), ("Rackspan", "baseline", ours))
+        {"label": label, "role": role, "value": waited["longest_s"], "text": words.seconds(waited["longest_s"])}
+        for label, role, waited in variants
     ]
     noisy = _NOISY if part["spec"].get("cpu_busy", 0) > words.SATURATED else ""
-    is_default = part["spec"].get("cluster", {}).get("profile") == "kafka-defaults"
     return {
         "id": "stall",
         "run": part["run_id"],
         "question": "How long did a failure stall writes?",
-        "answer": f"When a rack crashed and enough racks remained, writes stalled for {words.seconds(theirs)} on "
-        f"stock Kafka and for {words.seconds(ours)} on Rackspan{noisy}.",
-        "note": "The rack's brokers were killed once, on both clusters at the same time. Both had the same producers"
-        + (" and Kafka's default timeouts." if is_default else " and timeouts."),
+        "answer": f"When a rack crashed and enough racks remained, writes stalled for {theirs} and for "
+        f"{bars[-1]['text']} on Rackspan{noisy}.",
+        "note": note,
         "groups": [{"title": f"Slowest write with {row['label']}", "bars": bars}],
     }
 
@@ -89,8 +97,9 @@ def _latency(benchmarks: Sequence[Part]) -> list[dict[str, Any]]:
     if not measured:
         return []
     part, group = measured[0]
-    medians = " and ".join(f"{words.milliseconds(bar['value'])} with {bar['label']}" for bar in group["bars"])
-    notes = ["Bars show the median, each group on its own scale.", _cpu_time(part["bench"])]
+    *first, last = (f"{words.milliseconds(bar['value'])} with {bar['label']}" for bar in group["bars"])
+    medians = f"{', '.join(first)} and {last}"
+    notes = ["Bars show the median, each group on its own scale.", *_tuning(part["bench"]), _cpu_time(part["bench"])]
     noisy = _NOISY if part["bench"]["noisy"] else ""
     return [
         {
@@ -101,6 +110,16 @@ def _latency(benchmarks: Sequence[Part]) -> list[dict[str, Any]]:
             "note": " ".join(filter(None, notes)),
             "groups": [group for _, group in measured],
         }
+    ]
+
+
+def _tuning(data: dict[str, Any]) -> list[str]:
+    """Names the settings that each search chose."""
+    labels = {mode["role"]: mode["label"] for mode in data["modes"]}
+    return [
+        f"For {labels[search['role']]}, the best of {len(search['tries'])} tries was "
+        f"{tuning.named(search['best']) or 'the one without a change'}."
+        for search in tuning.searches(data)
     ]
 
 
@@ -117,10 +136,13 @@ def _group(data: dict[str, Any]) -> dict[str, Any]:
     part, modes = "fault" if data["fault"] else "quiet", {mode["role"]: mode for mode in data["modes"]}
     values = {(row["role"], row["per_thousand"]): row["value_us"] for row in data["pooled"] if row["part"] == part}
     bars = []
-    for role in (role for role in _DRAWN if is_answered(values.get((role, 500)))):
+    tuned = [mode["role"] for mode in tuning.tuned_stock(data)]
+    for role in (role for role in ("stock", *tuned, "baseline", "candidate") if is_answered(values.get((role, 500)))):
         median, tail = values[role, 500], values.get((role, 990))
         text = words.milliseconds(median) + (f" (p99 {words.milliseconds(tail)})" if is_answered(tail) else "")
-        bars.append({"label": modes[role]["label"], "role": role, "value": median, "text": text})
+        bars.append(
+            {"label": modes[role]["label"], "role": "tuned" if role in tuned else role, "value": median, "text": text}
+        )
     title = _situation(data) + (", noisy" if data["noisy"] else "")
     if all(mode.get("distribution") == "rackspan" for mode in modes.values()):
         title = f"Rackspan, {title}"
@@ -131,4 +153,5 @@ def _cpu_time(data: dict[str, Any]) -> str:
     ratio = (data["processor_time"] or {}).get("over_stock")
     if not ratio or not is_answered(ratio["estimate"]):
         return ""
-    return f"Rackspan's brokers used {ratio['estimate']:.1f} times the CPU time of stock Kafka's."
+    stock = "stock Kafka's" + (" without tuning" if tuning.tuned_stock(data) else "")
+    return f"Rackspan's brokers used {ratio['estimate']:.1f} times the CPU time of {stock}."

@@ -20,12 +20,20 @@ def producers(events: Sequence[dict[str, Any]]) -> list[str]:
     return [e["data"]["producer"] for e in events if (e["kind"], e["name"]) == _NOTE]
 
 
+def tuned(events: Sequence[dict[str, Any]]) -> dict[str, Any] | None:
+    """The `producer` and `settings` of the tuned stock cluster, which has only the first fault; None without one."""
+    return next((e["data"] for e in events if (e["kind"], e["name"]) == _NOTE and e["data"].get("settings")), None)
+
+
 def faults(
-    segments: Sequence[dict[str, Any]], waits: Sequence[dict[str, Any]], names: dict[str, str]
+    segments: Sequence[dict[str, Any]],
+    waits: Sequence[dict[str, Any]],
+    names: dict[str, str],
+    third: dict[str, Any] | None = None,
 ) -> list[dict[str, Any]]:
     """One row for each fault: the records acknowledged until the next event and their longest wait, on both clusters.
 
-    `waits` are rows of transforms/outage.py longest_waits.
+    `waits` are rows of transforms/outage.py longest_waits. With a `third` cluster, the first row also has `tuned`.
     """
     found = {(row["producer"], row["mark"]): row for row in waits}
 
@@ -36,16 +44,25 @@ def faults(
             "longest_s": round(row["longest_ns"] / 1e9, 3) if row else None,
         }
 
-    return [
-        {"label": segment["label"], "rackspan": of(names["compared_with"], mark), "stock": of(names["producer"], mark)}
-        for mark, segment in enumerate(segments)
-        if segment["kind"] == "fault-begin"
+    labels = {mark: segment["label"] for mark, segment in enumerate(segments) if segment["kind"] == "fault-begin"}
+    rows: list[dict[str, Any]] = [
+        {"label": label, "rackspan": of(names["compared_with"], mark), "stock": of(names["producer"], mark)}
+        for mark, label in labels.items()
     ]
+    if rows and third and (waited := of(third["producer"], min(labels)))["acknowledged"]:
+        rows[0]["tuned"] = waited | {"settings": third["settings"]}
+    return rows
 
 
 def summary(rows: Sequence[dict[str, Any]]) -> str:
     """One sentence for each row of `faults`."""
-    return " ".join(_sentence(row["label"], row["rackspan"], row["stock"]) for row in rows)
+    return " ".join(_sentence(row["label"], row["rackspan"], row["stock"]) + _tuned(row) for row in rows)
+
+
+def _tuned(row: dict[str, Any]) -> str:
+    if "tuned" not in row:
+        return ""
+    return f" With short sessions, the slowest write on stock Kafka took {words.seconds(row['tuned']['longest_s'])}."
 
 
 def _sentence(label: str, ours: dict[str, Any], stock: dict[str, Any]) -> str:

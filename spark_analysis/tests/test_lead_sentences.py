@@ -6,9 +6,13 @@ from typing import Any
 
 import pytest
 
-from spark_analysis.report import words
+from spark_analysis.report import question_charts, words
 from spark_analysis.report.benchmark.headline import headline
+from spark_analysis.report.benchmark.rounds import BY_ROUND, POOLED
+from spark_analysis.report.questions import questions
 from spark_analysis.statistics.verdict_words import IMPROVED, NO_CONTROL, NOT_ENOUGH, NOT_HERE, REGRESSED, WITHIN_NOISE
+
+MEDIANS = "far: median latency is 6.90 ms with A, compared with 43.8 ms for B"
 
 
 @pytest.mark.parametrize(
@@ -22,17 +26,37 @@ from spark_analysis.statistics.verdict_words import IMPROVED, NO_CONTROL, NOT_EN
     ],
 )
 def test_the_headline_has_both_latencies(verdict: str, ratios: tuple[float, ...], end: str) -> None:
-    of = {"part": "quiet", "per_thousand": 990}
-    ratio = dict(zip(("estimate", "low", "high"), ratios, strict=True))
+    assert lead({500: (verdict, BY_ROUND)}, ratios) == f"{MEDIANS}{end}"
+
+
+@pytest.mark.parametrize(
+    ("tail", "shown"),
+    [((WITHIN_NOISE, POOLED), False), ((WITHIN_NOISE, BY_ROUND), True), ((REGRESSED, POOLED), True)],
+)
+def test_the_median_leads_and_p99_follows_only_if_it_says_something(tail: tuple[str, str], shown: bool) -> None:
+    text = lead({500: (IMPROVED, BY_ROUND), 990: tail}, (0.3, 0.2, 0.4))
+    assert text.startswith(f"{MEDIANS} (70 % lower") and ("At p99 it is 6.90 ms" in text) == shown
+
+
+def lead(verdicts: dict[int, tuple[str, str]], ratios: tuple[float, ...]) -> str:
+    """The headline of a run with a verdict and a method for each of these quantiles."""
+    ratio = dict(zip(("estimate", "low", "high"), ratios, strict=True)) | {"not_shown": ""}
+    values = {"candidate": 6900, "baseline": 43800}
     data = {
         "modes": [{"role": "candidate", "label": "A"}, {"role": "baseline", "label": "B"}],
         "fault": None,
-        "pooled": [{"role": "candidate", "value_us": 6900, **of}, {"role": "baseline", "value_us": 43800, **of}],
-        "ratios": [{"role": "candidate", "verdict": verdict, "not_shown": "", **ratio, **of}],
+        "pooled": [
+            {"role": role, "value_us": us, "part": "quiet", "per_thousand": q}
+            for role, us in values.items()
+            for q in verdicts
+        ],
+        "ratios": [
+            {"role": "candidate", "verdict": verdict, "method": method, "part": "quiet", "per_thousand": q, **ratio}
+            for q, (verdict, method) in verdicts.items()
+        ],
     }
-    assert headline([{"name": "far", "bench": data}]) == [
-        f"far: p99 latency is 6.90 ms with A, compared with 43.8 ms for B{end}"
-    ]
+    (text,) = headline([{"name": "far", "bench": data}])
+    return text
 
 
 @pytest.mark.parametrize(
@@ -54,6 +78,31 @@ def test_stock_is_compared_in_round_trips(rtt_ms: dict[str, float], stock_us: in
     }
     sentence = "far: median latency is 108 ms (1.08 round trips) with A, compared with 612 ms (6.12 round trips) for B."
     assert headline([{"name": "far", "bench": data}]) == [sentence] * shown
+
+
+def test_tuned_stock_is_named_with_its_settings_in_the_headline_and_on_the_first_screen() -> None:
+    medians = {"baseline": 108_000, "stock": 612_000, "best": 150_000}
+    data = {
+        "modes": [{"role": role, "label": role, "distribution": "stock", "tuned": role == "best"} for role in medians],
+        "search": [{"role": "best", "best": {"linger.ms": "25"}, "tries": [{}, {}]}],
+        "pooled": [{"role": r, "value_us": us, "part": "quiet", "per_thousand": 500} for r, us in medians.items()],
+        "rtt_ms": {"b": 100},
+        "workload": {"fault": None},
+        **dict.fromkeys(("knee", "fault", "noisy", "processor_time")),
+    }
+    waits = {"stock": 9.0, "tuned": 2.0, "rackspan": 0.3}
+    short = {"settings": {"broker.session.timeout.ms": "2000"}}
+    fault = {"label": "rack c down"} | {name: {"acknowledged": 9, "longest_s": s, **short} for name, s in waits.items()}
+    parts: list[dict[str, Any]] = [
+        {"name": "far", "run_id": "far", "bench": data, "outage": None},
+        {"run_id": "outage", "bench": None, "outage": {"stock": [fault]}, "spec": {}},
+    ]
+    assert headline(parts)[0].endswith("for stock and 150 ms (1.50 round trips) for best (linger.ms=25).")
+    stall, latency = questions(parts)
+    assert [bar["value"] for bar in stall["groups"][0]["bars"]] == [9.0, 2.0, 0.3]
+    assert [bar["value"] for bar in latency["groups"][0]["bars"]] == [612_000, 150_000, 108_000]
+    assert "broker.session.timeout.ms=2000" in stall["note"] and "linger.ms=25" in latency["note"]
+    assert all("<svg" in question_charts.picture(question) for question in (stall, latency))
 
 
 def segment(label: str, kind: str, last_ack: float | None, **errors: int) -> dict[str, Any]:

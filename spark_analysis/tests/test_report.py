@@ -325,7 +325,7 @@ def test_what_was_lost_comes_first_then_the_comparison(document: dict[str, Any])
     assert document["verdict"]["state"] == "lost"
     medians = {r["role"]: words.latency(r) for r in document["runs"][1]["bench"]["pooled"] if r["per_thousand"] == 500}
     assert document["headline"] == [
-        f"made: p50 latency is {medians['candidate']} with acks=min.insync.replicas, "
+        f"made: median latency is {medians['candidate']} with acks=min.insync.replicas, "
         f"compared with {medians['baseline']} for acks=all. There are too few rounds for a verdict.",
     ]
     assert document["promises"] == [

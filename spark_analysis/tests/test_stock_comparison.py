@@ -18,7 +18,7 @@ def _record(producer: str, seq: int) -> dict[str, Any]:
     due = seq * 100 * MS
     if producer == "patient" and due >= 20_200 * MS:
         return ack(seq, due, MS, producer=producer, result="NOT_ENOUGH_RACKS")
-    stall = {"patient": 300 * MS, "stock": 9 * SECOND}[producer]
+    stall = {"patient": 300 * MS, "stock": 9 * SECOND, "short": 2 * SECOND}[producer]
     faults = [5 * SECOND] if producer == "patient" else [5 * SECOND, 20 * SECOND]
     waits = [at + stall - due for at in faults if at <= due < at + stall]
     return ack(seq, due, max([4 * MS, *waits]), producer=producer)
@@ -27,15 +27,18 @@ def _record(producer: str, seq: int) -> dict[str, Any]:
 def test_stock_has_its_own_panel_and_sentences(spark: SparkSession, tmp_path: Path) -> None:
     events = [
         event(0, "note", "stock-comparison", producer="stock", compared_with="patient"),
+        event(0, "note", "stock-comparison", producer="short", compared_with="patient", settings={"session": "2s"}),
         event(5 * SECOND, "fault", "rack_down c", "begin", nodes=["c1"]),
         event(20 * SECOND, "fault", "rack_down b", "begin", nodes=["b1"]),
     ]
     acks = [_record(producer, seq) for producer in ("patient", "stock") for seq in range(320)]
+    acks += [_record("short", seq) for seq in range(150)]
     part = part_of(spark, read_folder(folder(tmp_path / "run", acks=acks, events=events, kind="outage")))
     data = part.data["outage"]
     assert data["summary"] == (
         "With rack c down, writes continued. With rack c and rack b down, writes failed with NOT_ENOUGH_RACKS. "
         "After rack c failed, the slowest write took 0.30 s, compared with 9.00 s on stock Kafka. "
+        "With short sessions, the slowest write on stock Kafka took 2.00 s. "
         "After rack b failed, stock Kafka acknowledged 120 records, the slowest after 9.00 s; "
         "Rackspan acknowledged none."
     )

@@ -5,16 +5,16 @@ from __future__ import annotations
 import math
 from typing import Any
 
-from spark_analysis.report import words
+from spark_analysis.report import tuning, words
+from spark_analysis.report.benchmark.rounds import BY_ROUND
 from spark_analysis.report.promises import promise, topic_settings
 from spark_analysis.statistics.verdict_words import IMPROVED, NOISY, NOT_ENOUGH, NOT_SHOWN, REGRESSED, WITHIN_NOISE
 
-# The highest of these that the samples carry.
-_QUANTILES = (990, 900, 500)
+_MEDIAN, _TAIL = 500, 990
 
 
 def headline(parts: list[dict[str, Any]]) -> list[str]:
-    """One sentence for each benchmark that compares a candidate with the baseline, or a distant rack with stock."""
+    """One entry for each benchmark that compares a candidate with the baseline, or a distant rack with stock."""
     return [sentence for part in parts if part["bench"] for sentence in _beside(part)]
 
 
@@ -25,21 +25,35 @@ def _beside(part: dict[str, Any]) -> list[str]:
         return _round_trips(part["name"], data, modes)
     new, old = modes["candidate"], modes["baseline"]
     if data.get("knee"):
-        return _knee(part["name"], data["knee"], new, old)
+        return _knee(part["name"], data, new, old)
     broken = "fault" if data["fault"] else "quiet"
     found = {r["per_thousand"]: r for r in data["ratios"] if (r["role"], r["part"]) == ("candidate", broken)}
-    deepest = next((q for q in _QUANTILES if q in found), None)
-    if deepest is None:
+    if _MEDIAN not in found:
         return []
-    row = found[deepest]
     during = words.during(broken)
-    if refusal := _not_compared(part["name"], new, old, during, row):
+    if refusal := _not_compared(part["name"], new, old, during, found[_MEDIAN]):
         return [refusal]
-    latency = {r["role"]: _latency(r) for r in data["pooled"] if (r["part"], r["per_thousand"]) == (broken, deepest)}
-    return [
-        f"{part['name']}: {words.percentile(deepest)} latency{during} is {latency['candidate']} with {new['label']}, "
-        f"compared with {latency['baseline']} for {old['label']}{_difference(row)}"
-    ]
+
+    def latencies(per_thousand: int) -> list[str]:
+        rows = {r["role"]: r for r in data["pooled"] if (r["part"], r["per_thousand"]) == (broken, per_thousand)}
+        return [_latency(rows[role]) for role in ("candidate", "baseline")]
+
+    ours, theirs = latencies(_MEDIAN)
+    text = (
+        f"{part['name']}: median latency{during} is {ours} with {tuning.described(data, new)}, "
+        f"compared with {theirs} for {tuning.described(data, old)}{_difference(found[_MEDIAN])}"
+    )
+    if _TAIL in found and _is_telling(found[_TAIL]):
+        text += " At p99 it is {}, compared with {}".format(*latencies(_TAIL)) + _difference(found[_TAIL])
+    return [text]
+
+
+def _is_telling(tail: dict[str, Any]) -> bool:
+    """True if every block has enough samples for the percentile, or if the pooled samples show a difference.
+
+    One disturbed block can decide a pooled percentile, so the absence of a difference says little there.
+    """
+    return bool(tail["method"] == BY_ROUND or tail["verdict"] in (IMPROVED, REGRESSED))
 
 
 def _round_trips(name: str, data: dict[str, Any], modes: dict[str, dict[str, Any]]) -> list[str]:
@@ -55,10 +69,10 @@ def _round_trips(name: str, data: dict[str, Any], modes: dict[str, dict[str, Any
     }
     if not {"baseline", "stock"} <= medians.keys():
         return []
-    return [
-        f"{name}: median latency is {medians['baseline']} with {modes['baseline']['label']}, "
-        f"compared with {medians['stock']} for {modes['stock']['label']}."
-    ]
+    stock = [mode for mode in (modes["stock"], *tuning.tuned_stock(data)) if mode["role"] in medians]
+    theirs = " and ".join(f"{medians[mode['role']]} for {tuning.described(data, mode)}" for mode in stock)
+    ours = tuning.described(data, modes["baseline"])
+    return [f"{name}: median latency is {medians['baseline']} with {ours}, compared with {theirs}."]
 
 
 def _latency(row: dict[str, Any]) -> str:
@@ -116,8 +130,9 @@ def _promises(data: dict[str, Any]) -> list[str]:
 
 
 def _knee(name: str, data: dict[str, Any], new: dict[str, Any], old: dict[str, Any]) -> list[str]:
-    found = data["ratios"].get("candidate")
+    found = data["knee"]["ratios"].get("candidate")
     if found is None:
         return []
-    reaches = f"throughput with {new['label']} is {words.number(found['estimate'])} times that with {old['label']}"
+    ours, theirs = (tuning.described(data, mode) for mode in (new, old))
+    reaches = f"throughput with {ours} is {words.number(found['estimate'])} times that with {theirs}"
     return [_not_compared(name, new, old, "", found) or f"{name}: {reaches}; {_span(found)}."]

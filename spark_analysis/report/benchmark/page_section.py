@@ -89,6 +89,7 @@ def section(raw: Raw) -> Section:
             {**m, "mode": m["label"], "replicas_by_rack": conditions.replicas_by_rack(raw.manifest["spec"], m)}
             for m in spec["modes"]
         ],
+        "search": raw.manifest["spec"].get("search", []),
         "blocks": found,
         "invalid": [b for b in found if b["invalid"]],
         "noisy": noisy,

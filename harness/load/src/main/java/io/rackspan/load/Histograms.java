@@ -75,8 +75,10 @@ final class Histograms implements Recording {
             line.put("begin_mono_ns", window.beginNs);
             line.put("end_mono_ns", window.endNs);
             line.put("seconds", (window.endNs - window.beginNs) / 1e9);
-            line.put("p99_us", percentile(window.latency.get(ErrorNames.OK)));
-            line.put("lag_p99_us", percentile(window.lag));
+            line.put("p50_us", percentile(window.latency.get(ErrorNames.OK), 50));
+            line.put("p99_us", percentile(window.latency.get(ErrorNames.OK), 99));
+            line.put("lag_p99_us", percentile(window.lag, 99));
+            line.put("consumed_p50_us", percentile(window.endToEnd, 50));
         }
         return line;
     }
@@ -96,8 +98,8 @@ final class Histograms implements Recording {
         return System.nanoTime() + 1;
     }
 
-    private static Long percentile(Histogram histogram) {
-        return histogram == null || histogram.getTotalCount() == 0 ? null : histogram.getValueAtPercentile(99);
+    private static Long percentile(Histogram histogram, int percent) {
+        return histogram == null || histogram.getTotalCount() == 0 ? null : histogram.getValueAtPercentile(percent);
     }
 
     @Override

@@ -12,8 +12,9 @@ import java.nio.file.Path;
 
 /**
  * Entry point: {@code produce} sends on a fixed schedule, {@code read} reads a topic back for checking, {@code copy}
- * copies one in transactions, {@code consume} reads one in a group, {@code topics} keeps temporary topics, {@code
- * serve} does these for many callers at once.
+ * copies one in transactions, {@code streams} does so with Kafka Streams, {@code cycles} times transactions, {@code
+ * consume} reads a topic in a group, {@code topics} keeps temporary topics, {@code serve} does these for many callers at
+ * once.
  */
 public final class LoadMain {
 
@@ -60,6 +61,9 @@ public final class LoadMain {
             .help("Reads a topic to the end that it had at the start."));
         CopySettings.addOptions(commands.addParser("copy").defaultHelp(true)
             .help("Copies a topic in transactions until a line 'stop' on stdin."));
+        addStreamsOptions(commands.addParser("streams").help("Copies a topic with Kafka Streams until a line 'stop' on stdin."));
+        CyclesRun.addOptions(commands.addParser("cycles").defaultHelp(true)
+            .help("Times exactly-once jobs after each line 'measure SECONDS' on stdin."));
         ConsumeRun.addOptions(commands.addParser("consume")
             .help("Reads a topic in a group and commits offsets until a line 'stop' on stdin."));
         TopicsRun.addOptions(commands.addParser("topics").help("Creates topics on request, and deletes them when stdin ends."));
@@ -69,12 +73,22 @@ public final class LoadMain {
         return parser;
     }
 
+    private static void addStreamsOptions(ArgumentParser parser) {
+        parser.addArgument("--bootstrap").required(true).metavar("HOST:PORT").help("Bootstrap servers.");
+        parser.addArgument("--job").required(true).metavar("NAME").help("The application's id.");
+        parser.addArgument("--from").required(true).metavar("TOPIC").help("Topic to read.");
+        parser.addArgument("--to").required(true).metavar("TOPIC").help("Topic to write.");
+        OptionTypes.addProperty(parser);
+    }
+
     private static int run(ArgumentParser parser, String[] args, Caller caller) throws Exception {
         Namespace options = parser.parseArgs(args);
         return switch (options.getString("command")) {
             case "produce" -> new ProduceRun(ProduceSettings.of(options, parser), caller).run();
             case "read" -> new ReadRun(ReadSettings.of(options), caller).run();
             case "copy" -> new CopyRun(CopySettings.of(options), caller).run();
+            case "streams" -> StreamsRun.run(options, caller);
+            case "cycles" -> new CyclesRun(options, caller).run();
             case "consume" -> new ConsumeRun(options, caller).run();
             case "topics" -> topics(options, parser, caller);
             default -> serve(options.get("socket"), parser, caller);

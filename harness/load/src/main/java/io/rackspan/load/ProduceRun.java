@@ -35,6 +35,7 @@ final class ProduceRun {
     private final Control control;
     private volatile boolean closing;
     private volatile double rate;
+    private volatile Tail consumer;
     private Histograms histograms;
 
     ProduceRun(ProduceSettings settings, Caller caller) {
@@ -57,8 +58,9 @@ final class ProduceRun {
                 return LoadMain.TIMED_OUT;
             }
             try (ReadLog reads = settings.consume() && histograms == null
-                     ? new ReadLog(settings.consumed(), settings.topic(), clock) : null;
+                     ? new ReadLog(settings.consumed(), settings.consumedTopic(), clock) : null;
                  Tail tail = settings.consume() ? new Tail(settings, partitions, sink(reads)).started() : null) {
+                consumer = tail;
                 started(partitions);
                 return sendAndClose(producers, log, partitions, tail);
             }
@@ -144,7 +146,7 @@ final class ProduceRun {
             } else if (line.equals("compression")) {
                 mark("compression", Map.of("rate", producers.compressionRate()));
             } else if (line.equals("totals")) {
-                mark("totals", Map.of());
+                mark("totals", consumer == null ? Map.of() : Map.of("consumed", consumer.consumed()));
             } else {
                 return false;
             }

@@ -16,7 +16,7 @@ record ProduceSettings(String producer, String topic, Path out, Path stopFile, d
                        boolean poisson, long seed, int size, int connections, boolean closedLoop, String spread, double readySeconds,
                        double closeSeconds, boolean control, boolean startPaused, boolean histogram, boolean consume,
                        int transactionRecords, int abortEvery, Properties kafka, CommandConfig commandConfig,
-                       Keys keys, Values values) {
+                       Keys keys, Values values, String consumeFrom) {
 
     static final int MAX_PRODUCER_NAME = 31;
     private static final int MAX_CONNECTIONS = 100;
@@ -27,6 +27,11 @@ record ProduceSettings(String producer, String topic, Path out, Path stopFile, d
     /** The file of the records that the process itself consumes, unless they are counted. */
     Path consumed() {
         return out.resolveSibling(out.getFileName() + ".polls");
+    }
+
+    /** The topic that the process itself consumes. */
+    String consumedTopic() {
+        return consumeFrom == null ? topic : consumeFrom;
     }
 
     /** The number of records in the full schedule. */
@@ -67,6 +72,8 @@ record ProduceSettings(String producer, String topic, Path out, Path stopFile, d
         parser.addArgument("--record").choices("records", "histogram").setDefault("records")
             .help("Keep every record, or histograms of named windows.");
         parser.addArgument("--consume").choices("no", "yes").setDefault("no").help("Consume the topic in this process too.");
+        parser.addArgument("--consume-from").metavar("TOPIC")
+            .help("Consume the committed copies that another job writes to this topic, which has as many partitions.");
     }
 
     private static void addTransactionOptions(ArgumentParser parser) {
@@ -106,9 +113,10 @@ record ProduceSettings(String producer, String topic, Path out, Path stopFile, d
             options.getString("arrivals").equals("poisson"), options.getLong("seed"), options.getInt("size"), options.getInt("connections"), options.get("unanswered_kib") != null,
             options.getString("spread"), options.getDouble("ready_seconds"), options.getDouble("close_seconds"),
             options.getString("control").equals("stdin"), options.getString("start").equals("paused"),
-            options.getString("record").equals("histogram"), options.getString("consume").equals("yes"),
+            options.getString("record").equals("histogram"),
+            options.getString("consume").equals("yes") || options.getString("consume_from") != null,
             orZero(options.getInt("transaction_records")), orZero(options.getInt("abort_every")), kafka(options, file), file,
-            new Keys(options), new Values(options));
+            new Keys(options), new Values(options), options.getString("consume_from"));
         int least = Payload.minimumSize(settings.producer);
         if (settings.size < least) {
             throw new ArgumentParserException("argument --size: observed " + settings.size + "; a record of producer "

@@ -51,13 +51,18 @@ final class Tail implements AutoCloseable {
         try {
             boolean there = ready.await((long) (settings.readySeconds() * 1000), TimeUnit.MILLISECONDS);
             if (!there || failure != null) {
-                throw new IOException("the consumer does not know the end of " + settings.topic() + " after "
+                throw new IOException("the consumer does not know the end of " + settings.consumedTopic() + " after "
                     + settings.readySeconds() + " s", failure);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
         return this;
+    }
+
+    /** The number of records of this process that were consumed so far. */
+    long consumed() {
+        return consumed;
     }
 
     /** Waits until so many records of this process were consumed, at most so long; returns the number. */
@@ -67,7 +72,7 @@ final class Tail implements AutoCloseable {
             LockSupport.parkNanos(1_000_000);
         }
         if (failure != null) {
-            throw new IOException("the consumer of " + settings.topic() + " broke", failure);
+            throw new IOException("the consumer of " + settings.consumedTopic() + " broke", failure);
         }
         return consumed;
     }
@@ -79,9 +84,12 @@ final class Tail implements AutoCloseable {
         p.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
         p.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
         p.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
+        if (settings.consumeFrom() != null) {
+            p.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
+        }
         try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(p)) {
             List<TopicPartition> all = IntStream.range(0, partitions)
-                .mapToObj(n -> new TopicPartition(settings.topic(), n)).toList();
+                .mapToObj(n -> new TopicPartition(settings.consumedTopic(), n)).toList();
             consumer.assign(all);
             consumer.seekToEnd(all);
             all.forEach(consumer::position);
