@@ -1,7 +1,7 @@
 apiVersion: rackspan/v1
 name: scorecard
 about: >-
-  Compares latency, throughput, CPU time, transactions and failover with stock Kafka, under the loads of ordinary
-  applications. Three racks are 20 ms apart.
+  Compares latency, throughput, CPU time, transactions and failover with stock Kafka, with its defaults and with its
+  best settings, under the loads of ordinary applications. Three racks are up to 100 ms apart.
 parts:
   - scenario: scorecard

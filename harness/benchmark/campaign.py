@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any, Literal, get_args
 
 from pydantic import Field, model_validator
 
@@ -19,6 +19,8 @@ from harness.common.validation import Strict, unknown, validated
 from harness.spec.cluster_spec import Name
 from yaml_input.located import overlaid, place_of
 
+Section = Literal["no-delay", "ordinary", "curves", "transactions", "failover"]
+
 
 class Part(Strict):
     """One workload of a campaign, with what is different about it here, or the outage scenario."""
@@ -28,6 +30,7 @@ class Part(Strict):
         description="outage: measures rejected writes and when they resume; site-loss: counts lost records; "
         "scorecard: compares ordinary loads and failovers with stock Kafka",
     )
+    sections: list[Section] = Field(default_factory=list, description="the sections of a scorecard; default: all")
     workload: str = Field("", description="a shipped workload, or a path relative to the campaign's folder")
     modes: list[str] = Field(default_factory=list, description="the modes to run; default: all")
     times: int = Field(1, ge=1, le=1000, description="number of trials, each on a new cluster")
@@ -39,6 +42,8 @@ class Part(Strict):
     def _one(self) -> Part:
         if bool(self.workload) == bool(self.scenario) or (self.scenario and (self.modes or self.change)):
             raise ValueError("give either `workload`, optionally with `modes` and `change`, or `scenario` alone")
+        if self.sections and self.scenario != "scorecard":
+            raise ValueError("only the scenario scorecard has `sections`")
         return self
 
 
@@ -75,8 +80,14 @@ class Scorecard:
     name: str = "scorecard"
     backend: str = "netns"
     rounds: int = 6
-    seconds: float = 3
+    seconds: float = 2
     warmup: float = 60
+    sections: tuple[Section, ...] = get_args(Section)
+
+    @property
+    def is_smoke_test(self) -> bool:
+        """With one round, the JVMs start fast, each search tries one alternative, and each curve has one point."""
+        return self.rounds == 1
 
     def changed(self, *, rounds: int | None, seconds: float | None, warmup: float | None) -> Scorecard:
         """A copy with the lengths that are given."""
@@ -152,7 +163,9 @@ def _part(campaign: Path, written: dict[str, Any], number: int, part: Part, mode
         observed = f"{line}no fault is injected into an existing cluster"
         raise usage_error(f"{where} is not valid", observed=observed, do="remove it, or run without --bootstrap-server")
     if part.scenario is not None:
-        return Scorecard() if part.scenario == "scorecard" else Outage(part.scenario)
+        if part.scenario != "scorecard":
+            return Outage(part.scenario)
+        return Scorecard(sections=tuple(dict.fromkeys(part.sections))) if part.sections else Scorecard()
     by_path = workload.is_yaml(Path(part.workload))
     path, data = _document(str(campaign.parent / part.workload) if by_path else part.workload, model)
     if isinstance(data, dict) and "parts" in data:

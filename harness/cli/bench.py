@@ -28,6 +28,7 @@ from harness.common.paths import output_root
 from harness.distribution.build import gradle
 from harness.distribution.locate import find
 from harness.load.command import load_jar
+from harness.scorecard.forecast import expected_seconds
 from harness.spec.cluster_spec import parse
 
 if TYPE_CHECKING:
@@ -139,7 +140,7 @@ def _announce(chosen: Campaign, progress: ConsoleProgress) -> None:
 
 def _expected_seconds(part: AnyPart) -> float:
     if isinstance(part, Scorecard):
-        return 3 * _SCENARIO_S + 7 * part.warmup + part.rounds * (_SCENARIO_S + 30 * part.seconds)
+        return expected_seconds(part)
     return _SCENARIO_S + 4 * (part.seconds or 0) if isinstance(part, Outage) else forecast.seconds(part)
 
 

@@ -20,7 +20,8 @@ def require_measured(document: dict[str, Any], page: Path) -> None:
 
 def _of_run(run: dict[str, Any]) -> Iterator[str]:
     if "scorecard" in run:
-        return (f"no result for {title!r}" for title in run["scorecard"]["missing"])
+        missing = [f"no result for {title!r}" for title in run["scorecard"]["missing"]]
+        return iter([*run["scorecard"].get("failures", []), *missing])
     return _of_benchmark(run["bench"]) if run["bench"] else _of_scene(run["outage"]["durability"])
 
 

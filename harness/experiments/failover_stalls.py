@@ -10,7 +10,7 @@ from __future__ import annotations
 import shutil
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from datetime import datetime
@@ -63,10 +63,10 @@ class Stalls:
     rate: float
 
 
-def stalls(distribution: str, rate: float | None, folder: Path) -> Stalls:
+def stalls(distribution: str, rate: float | None, folder: Path, settings: Mapping[str, str] | None = None) -> Stalls:
     """Runs one trial with `rate` records per second during the kills, and leaves the logs in `folder`.
 
-    Without a rate it takes half of the peak that it measures on its own cluster.
+    Without a rate it takes half of the peak that it measures on its own cluster. `settings` apply to all nodes.
     Raises RackspanError if an acknowledged record is missing, a fault did not happen, or a stall did not end.
     """
     if distribution not in (OURS, STOCK) or (rate is not None and rate <= 0):
@@ -77,18 +77,19 @@ def stalls(distribution: str, rate: float | None, folder: Path) -> Stalls:
         )
     folder.mkdir(parents=True, exist_ok=True)
     with ExitStack() as stack:
-        cluster = stack.enter_context(KafkaCluster.running(distant_spec(distribution), seconds=_SET_UP_S))
+        cluster = stack.enter_context(KafkaCluster.running(distant_spec(distribution, settings), seconds=_SET_UP_S))
         stack.callback(_keep_logs, cluster, folder)
         scratch = Path(stack.enter_context(TemporaryDirectory(prefix="rackspan-failover-")))
         resident = stack.enter_context(resident_client(scratch, find(STOCK).home / "libs"))
         return _Trial(cluster, resident, folder).run(rate)
 
 
-def distant_spec(distribution: str) -> ClusterSpec:
+def distant_spec(distribution: str, settings: Mapping[str, str] | None = None) -> ClusterSpec:
     """Three racks, each with a broker and a controller, whose kernel sizes the socket buffers."""
     near = spec(FAULTS["controller-killed"], distribution)
     broker = near.broker | KERNEL_BUFFERS
-    return parse(near.model_dump() | {"name": "failover-stalls", "links": {"default": RTT}, "broker": broker})
+    changes = {"name": "failover-stalls", "links": {"default": RTT}, "broker": broker, "settings": dict(settings or {})}
+    return parse(near.model_dump() | changes)
 
 
 def longest_latency(acks: pa.Table, fault_ns: int) -> float:

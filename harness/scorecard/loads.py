@@ -33,37 +33,64 @@ class Load:
     produce: Produce | None = _PRODUCER
     rtt_ms: int = RTT_MS
     stock_rtt_ms: int = RTT_MS
-    # What stock Kafka's number of fetchers is chosen for. Without delay or load, one is the cheapest.
-    tuned_for: Literal["latency", "throughput", "commits"] | None = None
-    # An exactly-once job copies the records to this topic.
+    # The aim of the search for the best settings. Without one, only the defaults are measured.
+    tuned_for: Literal["latency", "throughput", "commits", "output"] | None = None
+    # A Kafka Streams application copies the records to this topic, in which the producer's process reads them.
     copied_to: Topic | None = None
+    # So many exactly-once jobs of that client write to the topic.
+    jobs: int = 0
+    client: Literal["java", "librdkafka"] = "java"
+    # The length of a block, as a multiple of the plan's.
+    length: float = 1
+    # The longest wait for quiet JIT compilers, as a multiple of the plan's warm-up.
+    patience: float = 0
 
     def at_rate(self, rate: float) -> Load:
         return replace(self, produce=self.produce and replace(self.produce, rate=rate))
 
+    def at_distance(self, rtt_ms: int) -> Load:
+        return replace(self, rtt_ms=rtt_ms, stock_rtt_ms=rtt_ms)
 
-ORDINARY = Load("ordinary", tuned_for="latency")
-PEAK = Load("peak", produce=replace(_PRODUCER, rate=1e6, unanswered_kib=8192), tuned_for="throughput")
+
+# The JIT compiler counts calls, and a single producer makes few requests on a slow link.
+WARM_UP = Load("warm-up", produce=replace(_PRODUCER, rate=800, connections=10, spread="round-robin", linger_ms=0))
+ORDINARY = Load("ordinary", tuned_for="latency", length=1.5, patience=1.5)
+PEAK = Load("peak", produce=replace(_PRODUCER, rate=1e6, unanswered_kib=8192), tuned_for="throughput", patience=0.4)
+# The scorecard halves this rate until half a core is idle.
 BUSY = Load(
     "busy",
     Topic("busy", 200, ((1, 2),)),
     replace(_PRODUCER, rate=5003, size=200, connections=5, spread="round-robin", linger_ms=0),
     tuned_for="latency",
+    patience=0.3,
 )
 CURVE = Load("curve")
-LIMIT = Load("limit", stock_rtt_ms=0)
+LIMIT = Load("limit", stock_rtt_ms=0, patience=0.3)
 CONSUMER = Load("consumer", produce=replace(_PRODUCER, consume=True), stock_rtt_ms=0)
-NO_DELAY = Load("no-delay", rtt_ms=0, stock_rtt_ms=0)
-TRANSACTION = Load(
-    "transaction",
-    produce=replace(_PRODUCER, rate=50),
-    topic=Topic("source", 3),
-    rtt_ms=100,
-    stock_rtt_ms=100,
-    tuned_for="commits",
-    copied_to=Topic("target", 3),
-)
+NO_DELAY = Load("no-delay", rtt_ms=0, stock_rtt_ms=0, length=1.5, patience=2)
 IDLE = Load("idle", Topic("idle", 2000), produce=None)
+
+TRANSACTION = Load("transaction", Topic("target", 3), None, 100, 100, "commits", jobs=1, length=1.5)
+MANY_JOBS = replace(TRANSACTION, name="many-jobs", jobs=24, length=2.5)
+RDKAFKA = replace(TRANSACTION, name="librdkafka", client="librdkafka", length=0.75).at_distance(RTT_MS)
+STREAMS = Load(
+    "streams",
+    Topic("input", 3),
+    replace(_PRODUCER, rate=200, size=200),
+    tuned_for="output",
+    copied_to=Topic("output", 3),
+)
+# By rising distance.
+EXACTLY_ONCE = (
+    *(
+        replace(load, name=f"{load.name}-no-delay", length=0.5).at_distance(0)
+        for load in (TRANSACTION, MANY_JOBS, RDKAFKA, STREAMS)
+    ),
+    RDKAFKA,
+    STREAMS,
+    TRANSACTION,
+    MANY_JOBS,
+)
 
 # Kafka would place these at random. Here a job's two coordinators are always different brokers.
 INTERNAL_TOPICS = (Topic("__transaction_state", 6), Topic("__consumer_offsets", 6, (*ROTATED[1:], ROTATED[0])))

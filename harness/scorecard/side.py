@@ -1,30 +1,34 @@
-"""One of the two clusters of the scorecard. It serves all loads, so its JVMs warm up only once."""
+"""A cluster of the scorecard with its clients, and the measurement of one block."""
 
 from __future__ import annotations
 
 import tempfile
 import time
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass, replace
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing, contextmanager
+from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import combinations, count
 from pathlib import Path
-from typing import Any
+from typing import Any, Protocol
 
 from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
 from harness.benchmark.cpu_usage import CpuTicks, compiler_seconds
 from harness.benchmark.load_clients import LoadClients, load_clients
-from harness.benchmark.mode_run import wait_answered
+from harness.benchmark.search import Settings
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError
 from harness.common.progress import Progress
-from harness.common.wait import pause
+from harness.common.wait import Pending, pause, wait_for
 from harness.distribution.locate import find
-from harness.load.client import LoadClient, acked_per_second
-from harness.load.command import Copy
+from harness.load.client import LoadClient, acked_per_second, wait_answered
+from harness.load.command import Cycles, Streams
 from harness.load.resident import ResidentClient, resident_client
 from harness.run_folder.run_folder import RunFolder
 from harness.scorecard.loads import INTERNAL_TOPICS, RTT_MS, Load, Topic
+from harness.scorecard.rdkafka_job import RdkafkaJob
+from harness.scorecard.tuning import FETCHERS, of_clients
 from harness.spec.cluster_spec import ClusterSpec, parse
 from harness.spec.profiles import KERNEL_BUFFERS
 
@@ -38,11 +42,16 @@ _BROKER = {
     "log.retention.check.interval.ms": 10_000,
     "log.segment.delete.delay.ms": 5000,
 }
-_SETTLE_S = 0.7
+_SETTLE_S = 0.3
+_RTT_SAMPLES, _RTT_ROUNDS = 10, 4
 _SCHEDULE_S = 1e7  # longer than any run
+_WAIT_S = 120
+# Names of producers, jobs and topics are unique in a run.
+_NUMBERS = count(1)
 
 
-def spec_of(distribution: str) -> ClusterSpec:
+def spec_of(distribution: str, **changes: Any) -> ClusterSpec:
+    """The cluster, with other values for some keys."""
     return parse(
         {
             "name": f"scorecard-{distribution}",
@@ -57,7 +66,15 @@ def spec_of(distribution: str) -> ClusterSpec:
             "metrics": False,
             "broker": _BROKER | ({} if distribution == "stock" else {MIN_RACKS: 2}),
         }
+        | changes
     )
+
+
+class Job(Protocol):
+    """Exactly-once jobs that commit only on request."""
+
+    def time_cycles(self, seconds: float) -> float:
+        """Commits for so long; returns the mean seconds of a cycle."""
 
 
 class Side:
@@ -71,128 +88,195 @@ class Side:
         self._resident = resident
         self._clients = clients
         self._created: set[Topic] = set()
-        self._producers = count(1)
 
     def set_fetchers(self, fetchers: int) -> None:
         """Kafka accepts at most a doubling or a halving at a time."""
         while self.fetchers != fetchers:
             self.fetchers = max(self.fetchers // 2, min(fetchers, 2 * self.fetchers))
-            for broker in self.cluster.plan.brokers:
-                self._topics().set_broker(broker.id, "num.replica.fetchers", self.fetchers)
+            change = partial(self._topics().set_broker, name=FETCHERS, value=self.fetchers)
+            with ThreadPoolExecutor(len(_RACKS)) as pool:
+                list(pool.map(change, [broker.id for broker in self.cluster.plan.brokers]))
+
+    def broker_pids(self) -> list[int]:
+        """Raises RackspanError if a broker has exited."""
+        processes = [node.look()[0] for node in self.cluster.select("brokers")]
+        if not all(processes):
+            raise _failed(f"on {self.cluster.name}", "a broker has exited")
+        return [process.pid for process in processes if process]
 
     @contextmanager
-    def under(self, load: Load) -> Iterator[Loaded]:
-        """Sets the delays, creates the topics and starts the clients, paused. Raises RackspanError."""
+    def under(self, load: Load, settings: Settings | None = None, *, recorded: bool = True) -> Iterator[Loaded]:
+        """Sets the delays, creates the topics and starts the clients, paused. Raises RackspanError.
+
+        `settings` are those of a variant. The latencies of `recorded` clients go into the run folder.
+        """
+        settings = settings or {}
         rtt_ms = load.stock_rtt_ms if self.name == "stock" else load.rtt_ms
-        for one, other in combinations(_RACKS, 2):
-            self.cluster.links.set_delay(one, other, f"{rtt_ms}ms")
-        for topic in (load.topic, *((load.copied_to, *INTERNAL_TOPICS) if load.copied_to else ())):
-            self._create(topic)
+        self._set_distance(rtt_ms)
+        name = f"{next(_NUMBERS)}-{load.name}"
+        if load.copied_to:  # the applications of several variants run at the same time
+            topic, copied_to = (replace(each, name=f"{each.name}-{name}") for each in (load.topic, load.copied_to))
+            load = replace(load, topic=topic, copied_to=copied_to)
+        for each in (load.topic, load.copied_to, *(INTERNAL_TOPICS if load.jobs or load.copied_to else ())):
+            self._create(each)
         self.cluster.backend.enter()
         self.cluster.wait_in_sync(300)
         with ExitStack() as stack:
-            producer, job = self._start_producer(load), None
+            own = of_clients(settings)
+            job = self._start_jobs(stack, name, load, own)
+            producer = self._start_producer(stack, name, load, {} if load.copied_to else own, recorded)
+            loaded = Loaded(self, load, rtt_ms, producer, job, settings)
             if load.copied_to:
-                copy = Copy("copy", self.cluster.bootstrap, load.topic.name, load.copied_to.name)
-                job = stack.enter_context(self._resident.run(copy.args(), self._run.logs / f"{self.name}-copy.log"))
-                job.wait_line("started", 120)
-            yield Loaded(self, load, rtt_ms, producer, job)
-            for client in filter(None, (producer, job)):
-                client.stop(60)
+                with loaded.sending():  # the first transaction has to find its coordinators
+                    pause(_SETTLE_S)
+            yield loaded
+            if producer:
+                producer.stop(_WAIT_S)
 
-    def _start_producer(self, load: Load) -> LoadClient | None:
+    def _set_distance(self, rtt_ms: int) -> None:
+        """Raises RackspanError if the machine cannot hold a long delay, except in a smoke test."""
+        links = self.cluster.links
+        if links.state.link(*_RACKS[:2]).ms == rtt_ms:
+            return
+        for one, other in combinations(_RACKS, 2):
+            links.set_delay(one, other, f"{rtt_ms}ms")
+        self.cluster.backend.enter()
+        if rtt_ms >= RTT_MS and self.cluster.state.spec.jvm == "full":
+            links.check(_RTT_SAMPLES)
+        elif rtt_ms:
+            links.tune(_RTT_SAMPLES, _RTT_ROUNDS)
+
+    def _start_jobs(self, stack: ExitStack, name: str, load: Load, settings: Settings) -> Job | None:
+        bootstrap, topic = self.cluster.bootstrap, load.topic
+        if load.jobs and load.client == "librdkafka":
+            return stack.enter_context(closing(RdkafkaJob(name, bootstrap, topic, settings)))
+        if load.copied_to:
+            args = Streams(name, bootstrap, topic.name, load.copied_to.name, settings).args()
+        elif load.jobs:
+            args = Cycles(name, bootstrap, topic.name, load.jobs, settings).args()
+        else:
+            return None
+        client = stack.enter_context(self._resident.run(args, self._run.logs / f"{name}-job.log"))
+        client.wait_line("started", _WAIT_S)
+        return client if load.jobs else None
+
+    def _start_producer(
+        self, stack: ExitStack, name: str, load: Load, settings: Settings, recorded: bool
+    ) -> LoadClient | None:
         if load.produce is None:
             return None
         produce = replace(
             load.produce,
-            producer=f"{self.name}-{next(self._producers)}-{load.name}",
+            producer=name,
             bootstrap=self.cluster.bootstrap,
             topic=load.topic.name,
             duration=_SCHEDULE_S,
             start_paused=True,
             histogram=True,
+            properties=settings,
+            consume_from=load.copied_to.name if load.copied_to else None,
         )
-        return self._clients.start(produce, self.cluster)
+        if not recorded:
+            return stack.enter_context(self._clients.unrecorded(produce, self.cluster))
+        client = self._clients.start(produce, self.cluster)
+        stack.callback(client.kill)  # after a failure, it must not load the next block
+        return client
 
-    def _create(self, topic: Topic) -> None:
-        if topic not in self._created:
+    def _create(self, topic: Topic | None) -> None:
+        if topic and topic not in self._created:
             policy = "compact" if topic in INTERNAL_TOPICS else "delete"
             self._topics().create(topic.name, topic.assignment, cleanup_policy=policy)
             self._topics().wait_served(topic.name, topic.partitions, 300)
             self._created.add(topic)
 
     def _topics(self) -> Topics:
-        self.cluster.backend.enter()  # the other cluster has the same addresses in a network of its own
-        return Topics(self.cluster.bootstrap, seconds=120)
+        self.cluster.backend.enter()  # the other clusters have the same addresses in networks of their own
+        return Topics(self.cluster.bootstrap, seconds=_WAIT_S)
 
 
 @dataclass(frozen=True)
 class Loaded:
-    """A side with the clients of one load."""
+    """A side with the clients of one load, and the settings of one variant."""
 
     side: Side
     load: Load
     rtt_ms: int
     producer: LoadClient | None
-    job: LoadClient | None
+    job: Job | None
+    settings: Settings = field(default_factory=dict)
 
     @contextmanager
     def sending(self) -> Iterator[None]:
+        """Lets the producer send during the block, and then waits for all responses and copies."""
+        fetchers = int(self.settings.get(FETCHERS, 1))
+        if fetchers != self.side.fetchers:
+            self.side.set_fetchers(fetchers)
+            pause(5 * self.rtt_ms / 1000)  # the new fetchers connect and open their sessions
         if self.producer:
-            self.producer.resume()
+            self.producer.resume(_WAIT_S)
         yield
         if self.producer:
-            self.producer.pause()
+            self.producer.pause(_WAIT_S)
             wait_answered(self.producer)
+            wait_for("the consumer", partial(_has_consumed, self.producer), _WAIT_S, every=0.02, at_once=RackspanError)
+
+    def warm_up(self, seconds: float) -> None:
+        """Applies the load for so long."""
+        with self.sending():
+            self._work(seconds)
 
     def block(self, number: int, seconds: float) -> dict[str, Any]:
         """Measures for so long. Latencies go into the histogram of that number. Raises RackspanError."""
-        processes = [node.look()[0] for node in self.side.cluster.select("brokers")]
-        pids = [process.pid for process in processes if process]
+        producer = self.producer
         with self.sending():
-            pause(_SETTLE_S)
-            first_commit = self._next_commit() if self.job else None
-            begun = self.producer.begin(f"{number}/{self.load.name}") if self.producer else None
-            compiled, began, before = compiler_seconds(pids), time.monotonic(), CpuTicks.now(pids)
-            pause(seconds)
-            after, took = CpuTicks.now(pids), time.monotonic() - began
-            ended = self.producer.end() if self.producer else None
-            jit_s = sum(used - compiled.get(thread, 0) for thread, used in compiler_seconds(pids).items())
-            cycle_s = _cycle_seconds(first_commit, self._next_commit()) if first_commit else None
-        cpu_s = before.seconds_of(pids, after)
-        if cpu_s is None or len(pids) < len(processes):
-            raise self._failed("a broker has exited")
-        observed = {"seconds": took, "brokers_cpu_s": cpu_s - jit_s, "jit_cpu_s": jit_s, "cycle_s": cycle_s}
-        if begun and ended:
+            pause(_SETTLE_S + 6 * self.rtt_ms / 1000 if producer else 0)  # five requests can queue on a connection
+            begun = producer.begin(f"{number}/{self.load.name}") if producer else None
+            observed = self.usage(seconds)
+            if producer and begun:
+                observed["acked_per_s"] = acked_per_second(begun, producer.totals())
+        if producer:
+            ended = producer.end()  # after the last responses, so that the percentiles include the slowest records
             if ended["errors"]:
-                raise self._failed(f"records failed: {ended['errors']}")
-            observed |= {"acked_per_s": acked_per_second(begun, ended), "p99_us": ended["p99_us"]}
-        return {"block": number, "rtt_ms": self.rtt_ms, **before.until(after), **observed}
+                raise _failed(f"the load {self.load.name} on {self.side.name}", f"records failed: {ended['errors']}")
+            observed |= {name: ended[name] for name in ("p50_us", "p99_us", "consumed_p50_us")}
+        return {"block": number, "rtt_ms": self.rtt_ms, "settings": dict(self.settings), **observed}
 
-    def _next_commit(self) -> dict[str, Any]:
-        """A busy job prints its status right after a commit, so whole cycles lie between two such lines."""
-        assert self.job is not None
-        commits, deadline = self.job.lines[-1]["commits"], time.monotonic() + 60
-        while time.monotonic() < deadline:
-            line = self.job.wait_line("second", 60, len(self.job.lines))
-            if line["commits"] > commits:
-                return line
-        raise self._failed("no transaction was committed for 60 s")
+    def usage(self, seconds: float) -> dict[str, Any]:
+        """The CPU time of the next seconds, and the cycle of any jobs. The producer must be `sending`."""
+        pids = self.side.broker_pids()
+        compiled, began, before = compiler_seconds(pids), time.monotonic(), CpuTicks.now(pids)
+        cycle_s = self._work(seconds)
+        after, took = CpuTicks.now(pids), time.monotonic() - began
+        jit_s = sum(used - compiled.get(thread, 0) for thread, used in compiler_seconds(pids).items())
+        cpu_s = before.seconds_of(pids, after)
+        if cpu_s is None:
+            raise _failed(f"on {self.side.cluster.name}", "a broker has exited")
+        used = {"seconds": took, "brokers_cpu_s": cpu_s - jit_s, "jit_cpu_s": jit_s, "cycle_s": cycle_s}
+        return before.until(after) | used
 
-    def _failed(self, observed: str) -> RackspanError:
-        what = f"cannot measure the load {self.load.name} on {self.side.name}"
-        return RackspanError(what, observed=observed, do="check the free memory and disk space, and run it again")
+    def _work(self, seconds: float) -> float | None:
+        if self.job:
+            return self.job.time_cycles(seconds)
+        pause(seconds)
+        return None
 
 
-def _cycle_seconds(first: dict[str, Any], last: dict[str, Any]) -> float:
-    return float((last["t_ns"] - first["t_ns"]) / 1e9 / (last["commits"] - first["commits"]))
+def _has_consumed(producer: LoadClient) -> bool | Pending:
+    totals = producer.totals(_WAIT_S)
+    left = totals["acked"] - totals.get("consumed", totals["acked"])
+    return left <= 0 or Pending(f"{left} records have not arrived")
+
+
+def _failed(what: str, observed: str) -> RackspanError:
+    advice = "check the free memory and disk space, and run it again"
+    return RackspanError(f"cannot measure {what}", observed=observed, do=advice)
 
 
 @contextmanager
-def running_side(distribution: str, run: RunFolder, progress: Progress) -> Iterator[Side]:
-    """Both sides use the official client. Raises RackspanError."""
+def running_side(distribution: str, run: RunFolder, progress: Progress, **changes: Any) -> Iterator[Side]:
+    """All sides use the official client. `changes` are keys of the cluster spec. Raises RackspanError."""
     with (
-        KafkaCluster.running(spec_of(distribution), progress=progress) as cluster,
+        KafkaCluster.running(spec_of(distribution, **changes), seconds=2 * _WAIT_S, progress=progress) as cluster,
         tempfile.TemporaryDirectory(prefix="rackspan-scorecard-") as folder,
         resident_client(Path(folder), find("stock").home / "libs") as resident,
         load_clients(run, resident) as clients,
@@ -200,6 +284,6 @@ def running_side(distribution: str, run: RunFolder, progress: Progress) -> Itera
         cluster.progress = Progress()
         run.update(
             versions=run.manifest["versions"] | cluster.distribution.versions(distribution),
-            patches=[*run.manifest["patches"], *cluster.distribution.patches],
+            patches=list(dict.fromkeys([*run.manifest["patches"], *cluster.distribution.patches])),
         )
         yield Side(cluster, run, resident, clients)

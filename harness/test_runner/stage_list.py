@@ -174,7 +174,7 @@ def _long_stages(folder: Path) -> list[ListedStage]:
     reports = folder / "reports"
     slow = ("-m", "slow and not documents")
     beside_stock = (_COMMAND, "soak", "--against", "stock", "--seed", str(first_seed() + 1))
-    scorecard = (_COMMAND, "bench", "scorecard", "--rounds", "1", "--warmup", "42")
+    scorecard = (_COMMAND, "bench", "scorecard", "--rounds", "1", "--block", "1", "--warmup", "2")
     stages = [
         ListedStage("differential campaign", HARNESS, lambda: (*beside_stock, "--out", str(reports / "differential"))),
         ListedStage("scorecard", (*HARNESS, *ANALYSIS), lambda: (*scorecard, "--out", str(reports / "scorecard"))),

@@ -5,7 +5,7 @@ The contract file has all that is noted; keys that are not named here are not lo
 
 from __future__ import annotations
 
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
@@ -148,6 +148,20 @@ class _Sample(_Read):
     transaction_s: float = 0
     rack_s: float = 0
     controller_rack_s: float = 0
+    fencings: dict[str, Int] = {}
+
+
+class _Search(_Read):
+    load: str
+    side: Literal["rackspan", "stock"]
+    rtt_ms: float
+    best: dict[str, str]
+    tries: list[Any]
+
+
+class _Failure(_Read):
+    text: str
+    expected: bool
 
 
 class _Event(_Read):
@@ -191,6 +205,8 @@ _NOTES: dict[str, type[_Read]] = {
     "degrades": _Degrades,
     "ledger": _Ledger,
     "sample": _Sample,
+    "search": _Search,
+    "failure": _Failure,
     "setup": _Setup,
     "transactions": _Transactions,
 }

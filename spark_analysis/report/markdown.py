@@ -31,7 +31,7 @@ def summary(document: dict[str, Any]) -> str:
             data = run["bench"]
             parts += [_goals(data), _steps(data["knee"]) if data.get("knee") else _latency(data), _ratios(data)]
         if "scorecard" in run:
-            parts += [table(scorecard_table.HEAD, scorecard_table.texts(run["scorecard"]))]
+            parts += [table(head, rows) for head, rows in scorecard_table.tables(run["scorecard"])]
         parts += [_provenance(run)]
     return "\n\n".join(part for part in parts if part) + "\n"
 

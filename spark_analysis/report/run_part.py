@@ -32,7 +32,8 @@ class RunPart:
 
 def part_of(spark: SparkSession, folder: Folder) -> RunPart:
     """One run. Raises AnalysisError for a run without records, or whose files or times cannot be trusted."""
-    if not folder.rows["acks"] and not folder.rows.get(histograms.TABLE):
+    is_scorecard = folder.manifest["kind"] == scorecard_raw.SCORECARD  # its failover trials have only events
+    if not folder.rows["acks"] and not folder.rows.get(histograms.TABLE) and not is_scorecard:
         raise AnalysisError(
             f"{folder.path} contains no sent records",
             observed=f"no row in acks, {len(folder.events)} events, state {folder.manifest['state']}",
@@ -45,7 +46,7 @@ def part_of(spark: SparkSession, folder: Folder) -> RunPart:
         manifest = {name: run.manifest[name] for name in document.MANIFEST}
         if run.manifest["kind"] == BENCH:
             raw = from_records.raw_of(spark, run, manifest)
-        elif run.manifest["kind"] == scorecard_raw.SCORECARD:
+        elif is_scorecard:
             raw = scorecard_raw.raw_of(manifest, run.events, read_table(spark, folder.path, histograms.TABLE).toArrow())
         else:
             raw, more = outage_records.raw_of(run, manifest)

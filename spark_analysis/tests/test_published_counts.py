@@ -59,7 +59,7 @@ def test_another_figure_in_a_published_page_is_noticed(tmp_path: Path) -> None:
 
 def test_each_interval_in_the_summary_is_in_a_generated_report() -> None:
     reports = "".join(page.read_text(encoding="utf-8") for page in RESULTS.glob("counts/*/report.md"))
-    reports = reports.replace(" of stock |", " |")
+    reports = re.sub(r" of (tuned )?stock \|", " |", reports)
     quoted = _INTERVAL.findall(" ".join((RESULTS / "performance.md").read_text(encoding="utf-8").split()))
     assert quoted
     assert [(value, low, high) for value, low, high in quoted if f"| {value} | {low} to {high} |" not in reports] == []

@@ -1,1 +1,1 @@
-"""The page section of the scenario `scorecard`: one table and one chart."""
+"""The page section of the scenario `scorecard`: its tables and its chart."""

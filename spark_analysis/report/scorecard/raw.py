@@ -13,6 +13,7 @@ from spark_analysis.statistics import counts, histograms
 
 SCORECARD = "scorecard"
 Sample = dict[str, Any]
+_NOTES = ("sample", "producer", "search", "failure")
 
 
 @dataclass(frozen=True)
@@ -31,9 +32,19 @@ class ScorecardRaw:
     def facts(self) -> dict[str, Any]:
         return {"page": SCORECARD, "manifest": self.manifest, "events": self.events}
 
+    @property
+    def sections(self) -> list[str] | None:
+        """The planned sections; None for a run of release 4.3.1-3."""
+        planned: list[str] | None = self.manifest["spec"].get("workload", {}).get("sections")
+        return planned
+
+    def notes(self, name: str) -> list[dict[str, Any]]:
+        """The data of the notes of that name."""
+        return [event["data"] for event in self.events if event["name"] == name]
+
     def samples(self) -> list[Sample]:
         """The samples with all figures that follow from them."""
-        found = [_with_cpu(event["data"]) for event in self.events if event["name"] == "sample"]
+        found = [_completed(sample) for sample in self.notes("sample")]
         by_block = {sample.get("block"): sample for sample in found}
         latency = counts.with_unanswered(self.tables["latency"])
         received = counts.with_missing(self.tables["received"], latency, ["block"])
@@ -45,16 +56,17 @@ class ScorecardRaw:
 
 
 def raw_of(manifest: dict[str, Any], events: list[dict[str, Any]], counted: pa.Table) -> ScorecardRaw:
-    """Keeps only the blocks of samples. Others served to tune stock Kafka."""
-    notes = [event for event in events if event["kind"] == "note" and event["name"] in ("sample", "producer")]
+    """Keeps only the blocks of samples. Others belong to a search or a warm-up."""
+    notes = [event for event in events if event["kind"] == "note" and event["name"] in _NOTES]
     blocks = pa.array([note["data"].get("block") for note in notes], pa.int32())
     kept = counted.filter(pc.field("block").isin(blocks))
     received = histograms.end_to_end(kept).drop_columns("part")
     return ScorecardRaw(manifest, notes, {"latency": histograms.latencies(kept), "received": received})
 
 
-def _with_cpu(sample: Sample) -> Sample:
+def _completed(sample: Sample) -> Sample:
     if "brokers_cpu_s" not in sample:
         return dict(sample)
     share, rate = sample["brokers_cpu_s"] / sample["seconds"], sample.get("acked_per_s")
-    return sample | {"cpu_ms_per_s": 1e3 * share, "cpu_us": 1e6 * share / rate if rate else None}
+    cycle = {"cycle_ms": 1e3 * sample["cycle_s"]} if sample.get("cycle_s") else {}
+    return sample | cycle | {"cpu_ms_per_s": 1e3 * share, "cpu_us": 1e6 * share / rate if rate else None}
