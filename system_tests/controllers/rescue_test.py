@@ -4,16 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from harness.cluster.node import KafkaNode
+from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import Acks
 from harness.recording.log_files import METADATA
-from system_tests.lib import acks, controllers, expect, outages
+from system_tests.lib import acks, backups, controllers, expect, outages
 from system_tests.lib.base import RackTest
-from system_tests.lib.failed_starts import EXITS, start_fails, wait_exit
+from system_tests.lib.failed_starts import EXITS, LOST_METADATA, start_fails, wait_exit
 from system_tests.lib.outages import EVERY_ORDER, SECONDS, TWO_SITES
 
 _ALLOWED = (*outages.ALLOWED, EXITS)
 _ASSIGNMENT = [[1, 2], [2, 1]]
+_BOOTSTRAP = "controller.quorum.bootstrap.servers"
 _ELECTED = "Completed transition to Leader"
 _FORMAT = "kafka-storage.sh format"
 _REBUILD = "rescue.sh rebuild"
@@ -72,6 +75,69 @@ class Rescue(RackTest):
             assert not [line for line in later if line not in elections and _is_old_epoch(line)], later
             self._expect_working(kafka, orders=sent, newer=newer)
 
+    def test_all_controllers_get_new_addresses(self) -> None:
+        """No disk is lost, and all nodes start with their data."""
+        with self.racks(self.spec("a:1,b:1,c:0", 3, settings=acks.CALM), _ALLOWED, shared=False) as kafka:
+            sent = self._fill(kafka, "orders", _ASSIGNMENT, **TWO_SITES)
+            kafka.kafka.kill("all")
+            everyone = kafka.kafka.select("controllers")
+            addresses = {node: f"{node.node.address}:{node.node.port + 100}" for node in everyone}
+            for node in kafka.kafka.select("all"):
+                controllers.configure(node, {_BOOTSTRAP: ",".join(addresses.values())})
+            for node, address in addresses.items():
+                controllers.configure(node, {"listeners": f"CONTROLLER://{address}"})
+
+            chosen = controllers.newest(kafka, everyone)
+            controllers.run(kafka, chosen, _REBUILD, COPY=chosen.data_dir)
+            chosen.start()  # The harness would wait at the old port.
+            kafka.kafka.start("brokers")
+            for node in everyone:
+                node.start()
+            controllers.wait_voters(kafka, everyone)
+            stored = {id_: voter["endpoints"] for id_, voter in controllers.voters(kafka).items()}
+            assert stored == {node.node.id: [f"CONTROLLER://{address}"] for node, address in addresses.items()}
+            chosen.kill()
+            self.topics(kafka).create("later", [[1]])
+            self._expect_working(kafka, orders=sent)
+
+    def test_a_stale_copy_stops_the_brokers_and_a_snapshot_alone_is_enough(self) -> None:
+        """The only controller is lost twice."""
+        settings = acks.CALM | {"metadata.log.max.snapshot.interval.ms": 2000}
+        with self.racks(self.spec("a:1,b:1", settings=settings), _ALLOWED, shared=False) as kafka:
+            controller, brokers = kafka.node("ctrl-1"), kafka.kafka.select("brokers")
+            sent = self._fill(kafka, "orders", _ASSIGNMENT, **TWO_SITES)
+            controller.pause()
+            stale = controllers.copy_metadata(controller, controller, "stale")
+            controller.resume()
+            newer = self._fill(kafka, "newer", _ASSIGNMENT, **TWO_SITES)
+            kafka.kafka.kill("all")
+            controllers.lose_disk(controller)
+            controllers.run(kafka, controller, _REBUILD, COPY=stale)
+            controller.start()
+            start_fails(kafka, "b1", LOST_METADATA)
+
+            kafka.kafka.kill("all")
+            backups.give_metadata(controllers.newest(kafka, brokers), kafka.kafka.select("all"))
+            controllers.run(kafka, controller, _REBUILD, COPY=controller.data_dir)
+            kafka.kafka.start("all")
+            kafka.kafka.wait_in_sync(SECONDS)
+
+            self._wait_snapshot_of_all_changes(kafka, brokers[0])
+            kafka.kafka.kill("all")
+            controllers.lose_disk(controller)
+            copy = controllers.copy_metadata(max(brokers, key=_snapshot_end), controller)
+            controller.host.run(["find", copy, "-name", "*.log", "-delete"])
+            controllers.run(kafka, controller, _REBUILD, COPY=copy)
+            kafka.kafka.start("all")
+            self._expect_working(kafka, orders=sent, newer=newer)
+
+    def _wait_snapshot_of_all_changes(self, kafka: KafkaRacks, node: KafkaNode) -> None:
+        def last_change() -> int:
+            files = (n.host.read(f"{n.data_dir}/rackspan-metadata-commit") for n in kafka.kafka.select("all"))
+            return max(int(text.split()[0]) for text in files)
+
+        wait_for(f"a snapshot on {node.name}", lambda: _snapshot_end(node) > last_change() + 4, SECONDS)
+
     def _fill(self, kafka: KafkaRacks, topic: str, assignment: Sequence[Sequence[int]], **settings: int) -> Acks:
         self.topics(kafka).create(topic, assignment, **settings)
         sent = self.produce(kafka, topic, topic)
@@ -84,6 +150,11 @@ class Rescue(RackTest):
             again = self.produce(kafka, f"{topic}-again", topic)
             expect.all_acknowledged(again, 20)
             expect.once_each([sent, again], self.read(kafka, topic))
+
+
+def _snapshot_end(node: KafkaNode) -> int:
+    names = node.host.run(["ls", f"{node.data_dir}/{METADATA}"]).split()
+    return max((int(name.split("-")[0]) for name in names if name.endswith(".checkpoint")), default=0)
 
 
 def _is_old_epoch(line: str) -> bool:

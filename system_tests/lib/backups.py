@@ -39,11 +39,10 @@ def restore_snapshot(node: KafkaNode, name: str) -> None:
 
 def newest(nodes: Iterable[KafkaNode]) -> KafkaNode:
     """Returns the node with the newest metadata log."""
-    last_batch, _ = _commands(_NEWEST)
+    inspect, _ = _commands(_NEWEST)
 
-    def end(node: KafkaNode) -> tuple[int, int]:
-        fields = dict(re.findall(r"(\w+): (\S+)", _run(node, last_batch)))
-        return int(fields["partitionLeaderEpoch"]), int(fields["lastOffset"])
+    def end(node: KafkaNode) -> list[int]:
+        return [int(number) for number in re.findall(r"(?:Epoch|End offset): +(\d+)", _run(node, inspect))]
 
     return max(nodes, key=end)
 
