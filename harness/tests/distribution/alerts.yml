@@ -26,6 +26,110 @@ tests:
       - eval_time: 4m
         alertname: RackspanWritesRefused
         exp_alerts: []
+  - name: a controller is down
+    interval: 1m
+    input_series:
+      - series: 'kafka_controller_KafkaController_ActiveControllerCount{job="kafka", node="c1"}'
+        values: '1x12'
+      - series: 'kafka_controller_KafkaController_OfflineVoterCount{job="kafka", node="c1"}'
+        values: '0x1 1x8'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RackspanControllerDown
+        exp_alerts: []
+      - eval_time: 8m
+        alertname: RackspanControllerDown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka}
+            exp_annotations:
+              summary: A controller is down
+              description: 1 controller(s) are down, so the next failure can stop the quorum. Start or replace them.
+              runbook_url: docs/operations/alerts.md#rackspancontrollerdown
+  - name: a controller does not catch up with the metadata log
+    interval: 1m
+    input_series:
+      - series: 'kafka_controller_KafkaController_LaggingVoterCount{job="kafka", node="c1"}'
+        values: '0x1 1x8'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RackspanControllerLags
+        exp_alerts: []
+      - eval_time: 8m
+        alertname: RackspanControllerLags
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka}
+            exp_annotations:
+              summary: A controller does not catch up with the metadata log
+              description: 1 voter(s) fetch metadata, but stay behind. Run kafka-racks.sh status.
+              runbook_url: docs/operations/alerts.md#rackspancontrollerlags
+  - name: a controller is not a voter
+    interval: 1m
+    input_series:
+      - series: 'kafka_controller_KafkaController_ObserverControllerCount{job="kafka", node="c1"}'
+        values: '0x1 1x18'
+    alert_rule_test:
+      - eval_time: 16m
+        alertname: RackspanControllerWithoutVote
+        exp_alerts: []
+      - eval_time: 18m
+        alertname: RackspanControllerWithoutVote
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka}
+            exp_annotations:
+              summary: A controller is not a voter
+              description: 1 controller(s) run as observers, and do not strengthen the quorum. Add or stop them.
+              runbook_url: docs/operations/alerts.md#rackspancontrollerwithoutvote
+  - name: the address of a controller does not reach it
+    interval: 1m
+    input_series:
+      - series: 'kafka_controller_KafkaController_UnreachableVoterCount{job="kafka", node="c1"}'
+        values: '0x1 1x8'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RackspanControllerAddressWrong
+        exp_alerts: []
+      - eval_time: 8m
+        alertname: RackspanControllerAddressWrong
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka}
+            exp_annotations:
+              summary: The address of a controller does not reach it
+              description: 1 voter(s) run, but not at the address that they advertise. Run kafka-racks.sh status before you restart the active controller.
+              runbook_url: docs/operations/alerts.md#rackspancontrolleraddresswrong
+  - name: losing one rack would stop the controller quorum
+    interval: 1m
+    input_series:
+      - series: 'kafka_controller_KafkaController_CrowdedControllerRackCount{job="kafka", node="c1"}'
+        values: '0x1 1x63'
+    alert_rule_test:
+      - eval_time: 61m
+        alertname: RackspanControllersShareRack
+        exp_alerts: []
+      - eval_time: 63m
+        alertname: RackspanControllersShareRack
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka}
+            exp_annotations:
+              summary: Losing one rack would stop the controller quorum
+              description: Several voters are in one rack, and the others are no majority. Run kafka-racks.sh status.
+              runbook_url: docs/operations/alerts.md#rackspancontrollerssharerack
+  - name: a partition has had an unclean leader election
+    interval: 1m
+    input_series:
+      - series: 'kafka_controller_controllerstats_uncleanleaderelections_total{job="kafka", node="c1"}'
+        values: '0x1 1x3'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: RackspanUncleanElection
+        exp_alerts: []
+      - eval_time: 3m
+        alertname: RackspanUncleanElection
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kafka}
+            exp_annotations:
+              summary: A partition has had an unclean leader election
+              description: Acknowledged records may be lost. Find the partition in the log of the active controller, and check its data.
+              runbook_url: docs/operations/alerts.md#rackspanuncleanelection
   - name: a log directory is hung
     interval: 15s
     input_series:

@@ -22,6 +22,7 @@ MONITORING = project_root() / "kafka-patch" / "dist" / "config" / "monitoring"
 MANAGER = "kafka_server_ReplicaManager_"
 CONTROLLER = "kafka_controller_KafkaController_"
 LEVEL = "kafka_server_MetadataLoader_FinalizedLevel"
+UNCLEAN = "kafka_controller_controllerstats_uncleanleaderelections_total"
 OWN = {"job": "events", "cluster": "eu", "namespace": "prod"}
 NEIGHBOURS = [OWN | {label: "other"} for label in OWN]
 
@@ -65,6 +66,11 @@ def lost(pattern: str, up: str = "0x16") -> Cluster:
     for name in filter(re.compile(pattern).search, nodes):
         nodes[name] = {metric: f"{re.split('[x+]', values)[0]}x1 {GONE}" for metric, values in nodes[name].items()}
         nodes[name]["up"] = f"1x1 {up}"
+    return nodes
+
+
+def counting_voters(nodes: Cluster, offline: str) -> Cluster:
+    nodes["controller-a"][f"{CONTROLLER}OfflineVoterCount"] = offline
     return nodes
 
 
@@ -112,9 +118,13 @@ RACKS_DOWN = ["RackDown a", "RackDown b", "RackDown c"]
 ALERTS: dict[str, tuple[Cluster, list[str]]] = {
     "healthy": (healthy(), []),
     "one broker is down": (lost("broker-b"), []),
-    "a standby controller is down": (lost("controller-b"), []),
-    "a rack is down": (lost("-b"), ["RackDown b"]),
-    "the targets of a rack are removed": (lost("-b", GONE), ["RackDown b"]),
+    "a standby controller is down": (lost("controller-b"), ["ControllerDown"]),
+    "a controller was removed from the quorum": (counting_voters(lost("controller-b", GONE), ZERO), []),
+    "a controller is cut off from the others": (counting_voters(healthy(), ONE), ["ControllerDown"]),
+    "an unclean election": (changed("controller-a", UNCLEAN, "0x10 1x7"), ["UncleanElection"]),
+    "a controller restarts long after an unclean election": (changed("controller-b", UNCLEAN, "1x10 0x7"), []),
+    "a rack is down": (lost("-b"), ["RackDown b", "ControllerDown"]),
+    "the targets of a rack are removed": (lost("-b", GONE), ["RackDown b", "ControllerDown"]),
     "all controllers are down": (lost("controller"), ["NoActiveController"]),
     "the targets of all controllers are removed": (lost("controller", GONE), ["NoActiveController"]),
     "the active controller is down": (lost("controller-a"), ["NoActiveController"]),

@@ -157,6 +157,74 @@ groups:
             controller, leaders and in-sync replicas cannot change. Start the missing controllers with their existing
             data.
           runbook_url: docs/operations/alerts.md#rackspannoactivecontroller
+      # An active controller of stock Kafka or of 4.3.1-3 does not count the voters, so missing metrics count instead.
+      - alert: RackspanControllerDown
+        expr: |
+          (
+            max by (job, cluster, namespace) (
+              kafka_controller_KafkaController_OfflineVoterCount and kafka_controller_KafkaController_ActiveControllerCount > 0
+            )
+            or count by (job, cluster, namespace) (
+              group by (job, cluster, namespace, node) (last_over_time(kafka_controller_KafkaController_ActiveControllerCount[24h]))
+              unless on (job, cluster, namespace, node) kafka_controller_KafkaController_ActiveControllerCount
+            ) and on (job, cluster, namespace) kafka_controller_KafkaController_ActiveControllerCount > 0
+          ) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A controller is down
+          description: >-
+            {{ $value }} controller(s) are down, so the next failure can stop the quorum. Start or replace them.
+          runbook_url: docs/operations/alerts.md#rackspancontrollerdown
+      - alert: RackspanControllerLags
+        expr: max by (job, cluster, namespace) (kafka_controller_KafkaController_LaggingVoterCount) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A controller does not catch up with the metadata log
+          description: >-
+            {{ $value }} voter(s) fetch metadata, but stay behind. Run kafka-racks.sh status.
+          runbook_url: docs/operations/alerts.md#rackspancontrollerlags
+      - alert: RackspanControllerWithoutVote
+        expr: max by (job, cluster, namespace) (kafka_controller_KafkaController_ObserverControllerCount) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A controller is not a voter
+          description: >-
+            {{ $value }} controller(s) run as observers, and do not strengthen the quorum. Add or stop them.
+          runbook_url: docs/operations/alerts.md#rackspancontrollerwithoutvote
+      - alert: RackspanControllerAddressWrong
+        expr: max by (job, cluster, namespace) (kafka_controller_KafkaController_UnreachableVoterCount) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The address of a controller does not reach it
+          description: >-
+            {{ $value }} voter(s) run, but not at the address that they advertise. Run kafka-racks.sh status before you
+            restart the active controller.
+          runbook_url: docs/operations/alerts.md#rackspancontrolleraddresswrong
+      - alert: RackspanControllersShareRack
+        expr: max by (job, cluster, namespace) (kafka_controller_KafkaController_CrowdedControllerRackCount) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: Losing one rack would stop the controller quorum
+          description: >-
+            Several voters are in one rack, and the others are no majority. Run kafka-racks.sh status.
+          runbook_url: docs/operations/alerts.md#rackspancontrollerssharerack
+      - alert: RackspanUncleanElection
+        expr: |
+          max by (job, cluster, namespace) (
+            increase(kafka_controller_controllerstats_uncleanleaderelections_total[15m])
+          ) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A partition has had an unclean leader election
+          description: >-
+            Acknowledged records may be lost. Find the partition in the log of the active controller, and check its
+            data.
+          runbook_url: docs/operations/alerts.md#rackspanuncleanelection
       - alert: RackspanLogDirectoryHung
         expr: kafka_log_LogManager_LogDirectoryHung > 0
         labels: {severity: critical}
