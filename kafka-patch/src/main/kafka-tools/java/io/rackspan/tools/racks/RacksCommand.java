@@ -19,6 +19,7 @@ import io.rackspan.tools.racks.inspect.LedgerVerb;
 import io.rackspan.tools.racks.inspect.OkToStopVerb;
 import io.rackspan.tools.racks.inspect.StatusVerb;
 import io.rackspan.tools.racks.inspect.WhatIfVerb;
+import io.rackspan.tools.racks.move.RebalanceVerb;
 import io.rackspan.tools.racks.move.ReplaceRackVerb;
 import io.rackspan.tools.racks.preflight.PreflightVerb;
 import io.rackspan.tools.racks.recover.RecoverVerb;
@@ -60,6 +61,7 @@ public final class RacksCommand {
         new OkToStopVerb(),
         new DrainVerb(),
         new AutopilotVerb(),
+        new RebalanceVerb(),
         new ReplaceRackVerb(),
         new AuditVerb(),
         new VerifyVerb(),

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.inspect;
 
-import org.apache.kafka.common.TopicPartition;
-
 import io.rackspan.common.Degrade;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Broker;
@@ -14,8 +12,12 @@ import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.common.Views;
 import io.rackspan.tools.racks.inspect.AuditVerb.Request;
-import io.rackspan.tools.racks.move.Repair.Scope;
+import io.rackspan.tools.racks.inspect.AuditVerb.Scope;
+import io.rackspan.tools.racks.move.Inventory;
+import io.rackspan.tools.racks.move.Inventory.Storage;
 import io.rackspan.tools.racks.move.SimilarRacks;
+
+import org.apache.kafka.common.TopicPartition;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,6 +26,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -47,14 +50,31 @@ final class AuditVerbTest {
     }
 
     private static CapturedOutput audit(ClusterView view, boolean json, boolean distinctRacks) throws Exception {
-        Request request = new Request(2, distinctRacks, null, new Scope(view.topics().keySet(), 1, ALL, Set.of()));
-        return CapturedOutput.of(json, output -> AuditVerb.run(view, request, output));
+        Request request = new Request(2, distinctRacks, null, new Scope(view.topics().keySet(), 1, ALL));
+        return CapturedOutput.of(json, output -> AuditVerb.run(Inventory.of(view), request, output));
     }
 
     private CapturedOutput repair(ClusterView view, int replicationFactor, int limit, TopicPartition... reassigning)
             throws Exception {
-        Scope scope = new Scope(view.topics().keySet(), replicationFactor, limit, Set.of(reassigning));
-        return CapturedOutput.of(false, output -> AuditVerb.run(view, new Request(2, false, file(), scope), output));
+        Map<TopicPartition, List<Integer>> running = new HashMap<>();
+        List.of(reassigning).forEach(id -> running.put(id, List.of(1, 2)));
+        return repair(new Inventory(view, running, Set.of(), Map.of()), replicationFactor, limit);
+    }
+
+    private CapturedOutput repair(Inventory inventory, int replicationFactor, int limit) throws Exception {
+        Scope scope = new Scope(inventory.view().topics().keySet(), replicationFactor, limit);
+        Request request = new Request(2, false, file(), scope);
+        return CapturedOutput.of(false, output -> AuditVerb.run(inventory, request, output));
+    }
+
+    @Test
+    void aCordonedBrokerGetsNoReplica() throws Exception {
+        Map<Integer, Storage> cordoned = Map.of(3, new Storage(Inventory.State.CORDONED, Map.of(), 0));
+        ClusterView view = Views.of("aabb", topic("t", 1, 2), topic("u", 1, 2));
+        repair(new Inventory(view, Map.of(), Set.of(), cordoned), 1, ALL);
+        assertEquals("{t-0=[1, 4], u-0=[1, 4]}", written());
+        repair(new Inventory(Views.of("aab", topic("t", 1, 2)), Map.of(), Set.of(), cordoned), 1, ALL)
+            .assertContains("was not written", "when more brokers take replicas: t-0", "is cordoned: broker 3");
     }
 
     @Test
@@ -186,7 +206,7 @@ final class AuditVerbTest {
     void partitionsWithoutALeaderOrWithAReassignmentAreLeftAlone() throws Exception {
         Topic leaderless = Views.topic("leaderless", TWO_RACKS,
             new Partition(0, -1, List.of(1, 2), List.of(), List.of(), List.of()));
-        ClusterView view = Views.of("aabc", leaderless, topic("shrinking", 1, 2), topic("t", 1, 2));
+        ClusterView view = Views.of("aabc", leaderless, topic("shrinking", 1, 2, 3), topic("t", 1, 2));
         repair(view, 1, ALL, new TopicPartition("shrinking", 0))
             .assertContains("have a leader: leaderless-0", "have finished: shrinking-0", " --additional");
         assertEquals("{t-0=[1, 3]}", written());

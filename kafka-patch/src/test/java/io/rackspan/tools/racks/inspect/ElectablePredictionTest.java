@@ -14,8 +14,8 @@ import io.rackspan.tools.racks.common.PlannedSettings;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.common.Views;
 import io.rackspan.tools.racks.inspect.StopCheck.Obstacle;
+import io.rackspan.tools.racks.move.Move;
 import io.rackspan.tools.racks.move.PlannedMoves;
-import io.rackspan.tools.racks.move.Repair;
 
 import org.junit.jupiter.api.Test;
 
@@ -200,7 +200,7 @@ final class ElectablePredictionTest {
 
     private static void assertMoved(Electable expected, int leader, Electable before, Integer... after) {
         ClusterView view = view("abcd", TWO, with(before));
-        ClusterView planned = PlannedMoves.apply(view, List.of(new Repair.Move("t", 0, List.of(1, 2, 3), List.of(after))));
+        ClusterView planned = PlannedMoves.apply(view, List.of(new Move("t", 0, List.of(1, 2, 3), List.of(after))));
         Partition partition = planned.topics().get("t").partitions().get(0);
         assertEquals(expected, partition.electable());
         assertEquals(leader, partition.leader());

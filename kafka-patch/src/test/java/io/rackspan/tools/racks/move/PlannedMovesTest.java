@@ -106,7 +106,7 @@ final class PlannedMovesTest {
                 continue;
             completed++;
             handedOver += hasSet && !after.contains(leader) ? 1 : 0;
-            ClusterView moved = PlannedMoves.apply(view, List.of(new Repair.Move("t", 0, before, after)));
+            ClusterView moved = PlannedMoves.apply(view, List.of(new Move("t", 0, before, after)));
             Partition found = moved.topics().get("t").partitions().get(0);
             String message = "seed " + seed + ": " + partition + " to " + after;
             assertEquals(expected.replicas(), found.replicas(), message);

@@ -16,7 +16,7 @@ public final class Shell {
 
     public static final String SCRIPT = "kafka-racks.sh";
 
-    private static final Set<String> RACK_OPTIONS = Set.of("--rack", "--lose");
+    private static final Set<String> RACK_OPTIONS = Set.of("--rack", "--lose", "--empty", "--with");
     private static final char UNDECODABLE = 0xFFFD;
 
     private Shell() {

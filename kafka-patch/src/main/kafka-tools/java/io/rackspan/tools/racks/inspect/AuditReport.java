@@ -11,8 +11,8 @@ import io.rackspan.tools.racks.move.PlacementAudit;
 import io.rackspan.tools.racks.move.PlacementAudit.Finding;
 import io.rackspan.tools.racks.move.PlacementAudit.Kind;
 import io.rackspan.tools.racks.move.PlacementAudit.Severity;
-import io.rackspan.tools.racks.move.Repair.Delay;
-import io.rackspan.tools.racks.move.Repair.Postponed;
+import io.rackspan.tools.racks.move.Plan.Delay;
+import io.rackspan.tools.racks.move.Plan.Postponed;
 
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -106,7 +106,7 @@ record AuditReport(ClusterView view, Request request, Result result, Output outp
                 + ", copies " + Report.count(result.copies(), "replica") + " and leaves "
                 + Report.count(result.left().size(), "finding") + ".");
             List<String> words = new ArrayList<>(List.of("--execute", "--reassignment-json-file", file));
-            if (!request.scope().reassigning().isEmpty()) {
+            if (!result.inventory().running().isEmpty()) {
                 words.add("--additional");
             }
             report.next("Start the reassignment. It deletes each replaced replica once the new ones are in sync:",
@@ -119,6 +119,9 @@ record AuditReport(ClusterView view, Request request, Result result, Output outp
         }
         postponed.forEach((reason, partitions) ->
             report.note("Repair again " + condition(reason) + ": " + Report.some(partitions) + "."));
+        if (postponed.containsKey(Delay.BROKERS_CLOSED)) {
+            result.inventory().closedBrokers().forEach(report::note);
+        }
         int replicationFactor = replicationFactorFor(result.left());
         if (replicationFactor > request.scope().replicationFactor()) {
             report.next("Some findings need more replicas. Add them, and select topics with --topic:",
@@ -130,6 +133,7 @@ record AuditReport(ClusterView view, Request request, Result result, Output outp
         return switch (reason) {
             case BROKERS_DOWN -> "when brokers " + view.brokers().keySet().stream().filter(id -> !view.isAlive(id))
                 .toList() + " are back";
+            case BROKERS_CLOSED, IMPOSSIBLE -> "when more brokers take replicas";
             case NO_LEADER -> "when these partitions have a leader";
             case REASSIGNING -> "when the current reassignments have finished";
             case OVER_LIMIT -> "for the partitions beyond --max-partitions";

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.inspect;
 
-import org.apache.kafka.common.TopicPartition;
-
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.Verdict;
@@ -13,13 +11,15 @@ import io.rackspan.tools.racks.common.Summary;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.connect.Invocation;
 import io.rackspan.tools.racks.connect.Verb;
+import io.rackspan.tools.racks.move.Goal;
+import io.rackspan.tools.racks.move.Inventory;
+import io.rackspan.tools.racks.move.InventoryReader;
+import io.rackspan.tools.racks.move.Move;
 import io.rackspan.tools.racks.move.PlacementAudit;
 import io.rackspan.tools.racks.move.PlacementAudit.Finding;
+import io.rackspan.tools.racks.move.Plan;
 import io.rackspan.tools.racks.move.PlannedMoves;
-import io.rackspan.tools.racks.move.Repair;
-import io.rackspan.tools.racks.move.Repair.Move;
-import io.rackspan.tools.racks.move.Repair.Plan;
-import io.rackspan.tools.racks.move.Repair.Scope;
+import io.rackspan.tools.racks.move.Planner;
 import io.rackspan.tools.racks.move.SimilarRacks;
 import io.rackspan.tools.racks.move.SimilarRacks.Similar;
 
@@ -28,6 +28,7 @@ import net.sourceforge.argparse4j.inf.ArgumentParser;
 import net.sourceforge.argparse4j.inf.Namespace;
 
 import java.nio.file.Path;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,11 +38,14 @@ import java.util.concurrent.ExecutionException;
 /** audit: checks the placement of replicas and the names of racks, and writes a reassignment that repairs them. */
 public final class AuditVerb implements Verb {
 
+    /** The topics to check, and the limits of their repair. */
+    record Scope(Collection<String> topics, int replicationFactor, int maxPartitions) { }
+
     /** @param repair the file for a reassignment, or null */
     record Request(int minRacks, boolean distinctRacks, Path repair, Scope scope) { }
 
     /** @param left the findings that remain after the plan */
-    record Result(List<Finding> findings, List<Similar> similar, Plan plan, List<Finding> left) {
+    record Result(List<Finding> findings, List<Similar> similar, Inventory inventory, Plan plan, List<Finding> left) {
 
         long copies() {
             return plan.moves().stream().mapToLong(Move::copies).sum();
@@ -83,14 +87,14 @@ public final class AuditVerb implements Verb {
         if (file == null && (options.get("replication_factor") != null || options.get("max_partitions") != null)) {
             throw new UsageException("--replication-factor and --max-partitions need --repair FILE.");
         }
-        ClusterView view = call.read();
+        Inventory inventory = file == null ? Inventory.of(call.read()) : InventoryReader.read(call);
+        ClusterView view = inventory.view();
         QuorumWarnings.read(call, view).addTo(call.output(), view, true);
-        Set<TopicPartition> reassigning = file == null ? Set.of()
-            : call.admin().listPartitionReassignments().reassignments().get().keySet();
         List<String> topics = call.selectedTopics(view).stream().map(Topic::name).toList();
-        Scope scope = new Scope(topics, replicationFactor, maxPartitions, reassigning);
+        Scope scope = new Scope(topics, replicationFactor, maxPartitions);
         Path repair = file == null ? null : Path.of(file);
-        return run(view, new Request(minRacks, options.getBoolean("distinct_racks"), repair, scope), call.output());
+        Request request = new Request(minRacks, options.getBoolean("distinct_racks"), repair, scope);
+        return run(inventory, request, call.output());
     }
 
     private static int positive(Namespace options, String option, int otherwise) throws UsageException {
@@ -101,23 +105,25 @@ public final class AuditVerb implements Verb {
         return value == null ? otherwise : value;
     }
 
-    public static int run(ClusterView view, Request request, Output output) throws UsageException {
+    static int run(Inventory inventory, Request request, Output output) throws UsageException {
+        ClusterView view = inventory.view();
         if (request.scope.replicationFactor() > view.brokers().size()) {
             throw new UsageException("--replication-factor is " + request.scope.replicationFactor()
                 + ", but the cluster has only " + Report.count(view.brokers().size(), "broker") + ".");
         }
         PlacementAudit audit = new PlacementAudit(view, request.minRacks);
         List<Finding> findings = audit.findings(request.scope.topics());
-        Plan plan = request.repair == null ? new Plan(List.of(), List.of())
-            : new Repair(view, request.minRacks).plan(request.scope);
+        Goal goal = new Goal.Repaired(Set.copyOf(request.scope.topics())::contains, request.minRacks,
+            request.scope.replicationFactor(), request.scope.maxPartitions());
+        Plan plan = request.repair == null ? Plan.NONE : Planner.plan(inventory, goal);
         List<Finding> left = findings;
         if (!plan.moves().isEmpty()) {
-            ReassignmentFile.write("--repair", request.repair, Repair.document(plan.moves()));
+            ReassignmentFile.write("--repair", request.repair, Move.document(plan.moves()));
             left = new PlacementAudit(PlannedMoves.apply(view, plan.moves()), request.minRacks)
                 .findings(request.scope.topics());
         }
         List<Similar> similar = request.distinctRacks ? List.of() : SimilarRacks.in(view.racks());
-        Result result = new Result(findings, similar, plan, left);
+        Result result = new Result(findings, similar, inventory, plan, left);
         Verdict answer = Verdict.of(left.isEmpty() && similar.isEmpty() && plan.postponed().isEmpty()
             && QuorumWarnings.defect(output).isEmpty());
         if (!view.elr()) { // Only then can brokers have their own min.insync.replicas.

@@ -1,76 +1,242 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.move;
 
+import io.rackspan.prediction.ClusterView.Partition;
+import io.rackspan.tools.racks.common.Outage;
+import io.rackspan.tools.racks.connect.AccessCheck;
 import io.rackspan.tools.racks.connect.ClusterReader;
 import io.rackspan.tools.racks.drain.AdminDrainCluster;
+import io.rackspan.tools.racks.move.BrokerRates.Rate;
 
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.server.config.QuotaConfig;
 
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
-import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Limits the rate at which new brokers copy replicas. kafka-reassign-partitions.sh also configures the brokers that a
- * partition leaves, which fails if they are down.
+ * Limits the rate at which brokers copy their new replicas, and leaves the throttles of others as they are.
+ *
+ * <p>It throttles only the copying side. kafka-reassign-partitions.sh also configures the brokers that a partition
+ * leaves, which fails if they are down. A partition with such a leader throttle is therefore somebody else's.
  */
-record CopyThrottle(Admin admin, Set<Integer> brokers) {
+final class CopyThrottle {
 
-    private static final String RATE = QuotaConfig.FOLLOWER_REPLICATION_THROTTLED_RATE_CONFIG;
-    private static final String REPLICAS = QuotaConfig.FOLLOWER_REPLICATION_THROTTLED_REPLICAS_CONFIG;
+    private static final String FOLLOWERS = QuotaConfig.FOLLOWER_REPLICATION_THROTTLED_REPLICAS_CONFIG;
+    private static final String LEADERS = QuotaConfig.LEADER_REPLICATION_THROTTLED_REPLICAS_CONFIG;
+    private static final String ALL = "*";
 
-    /** Sets the bytes per second of each broker; null removes the limit. */
-    void setRate(Long rate) throws ExecutionException, InterruptedException {
-        admin.incrementalAlterConfigs(brokers.stream().collect(Collectors.toMap(
-            id -> new ConfigResource(ConfigResource.Type.BROKER, id.toString()),
-            id -> change(RATE, rate == null ? "" : rate.toString())))).all().get();
-    }
+    /** A replica as a topic's list of throttled replicas names it. */
+    private record Entry(TopicPartition id, int broker) {
 
-    /** Applies the rate to the replicas that these reassignments put on the brokers. */
-    void add(Map<TopicPartition, List<Integer>> moves) throws ExecutionException, InterruptedException {
-        Map<String, List<String>> added = new HashMap<>();
-        moves.forEach((id, target) -> target.stream().filter(brokers::contains).forEach(broker ->
-            added.computeIfAbsent(id.topic(), __ -> new ArrayList<>()).add(id.partition() + ":" + broker)));
-        update(added.keySet(), (topic, entries) -> !entries.contains("*") && entries.addAll(added.get(topic)));
-    }
-
-    /** Ends the throttle of the brokers, and keeps that of others. */
-    void remove(Set<String> topics) throws ExecutionException, InterruptedException {
-        update(topics, (topic, entries) ->
-            entries.removeIf(entry -> brokers.stream().anyMatch(broker -> entry.endsWith(":" + broker))));
-        setRate(null);
-    }
-
-    /** @param edit changes the throttled replicas of a topic, and returns true if it did */
-    private void update(Set<String> topics, BiPredicate<String, Set<String>> edit)
-            throws ExecutionException, InterruptedException {
-        for (List<String> batch : AdminDrainCluster.batches(List.copyOf(topics))) {
-            Map<ConfigResource, Collection<AlterConfigOp>> changes = new HashMap<>();
-            ClusterReader.present(ClusterReader.requestTopicConfigs(admin, batch)).forEach((topic, config) -> {
-                Set<String> entries = new TreeSet<>(List.of(config.get(REPLICAS).value().split("\\s*,\\s*")));
-                entries.remove("");
-                if (edit.test(topic.name(), entries)) {
-                    changes.put(topic, change(REPLICAS, String.join(",", entries)));
-                }
-            });
-            ClusterReader.present(admin.incrementalAlterConfigs(changes).values());
+        String text() {
+            return id.partition() + ":" + broker;
         }
     }
 
-    private static Collection<AlterConfigOp> change(String name, String value) {
-        return List.of(new AlterConfigOp(new ConfigEntry(name, value), value.isEmpty() ? OpType.DELETE : OpType.SET));
+    /** The throttled replicas of a topic. */
+    private record Lists(Set<String> followers, Set<String> leaders) {
+
+        boolean has(Entry entry) {
+            return followers.contains(entry.text()) || followers.contains(ALL);
+        }
+
+        boolean isForeign(int partition) {
+            return leaders.stream().anyMatch(entry -> entry.startsWith(partition + ":"));
+        }
+    }
+
+    private final Admin admin;
+    private final BrokerRates rates;
+    private final long rate;
+    private final Consumer<String> warnings;
+    private final Set<Entry> owned = new HashSet<>();
+    private final Set<Integer> limited = new HashSet<>();
+    private final Set<Integer> marked = new TreeSet<>();
+
+    /** The entries that this run has removed, by topic. A broker that lags still describes them. */
+    private final Map<String, Set<String>> released = new HashMap<>();
+
+    /** @param rate the bytes per second of each broker */
+    CopyThrottle(Admin admin, long rate, Consumer<String> warnings) {
+        this.admin = admin;
+        this.rates = new BrokerRates(admin);
+        this.rate = rate;
+        this.warnings = warnings;
+    }
+
+    /** See {@link Mover.Cluster#resume}. */
+    Set<TopicPartition> resume(Inventory inventory, Set<TopicPartition> awaited)
+            throws ExecutionException, InterruptedException {
+        rates.read(inventory.view().brokers().keySet().stream().filter(inventory::responds).toList()).stream()
+            .filter(Rate::isMarked).forEach(each -> marked.add(each.broker()));
+        read(marked.isEmpty() ? topics(awaited) : inventory.view().topics().keySet()).forEach((topic, lists) -> {
+            if (lists.followers.isEmpty()) {
+                return;
+            }
+            for (Partition partition : inventory.view().topics().get(topic).partitions()) {
+                TopicPartition id = new TopicPartition(topic, partition.index());
+                // The replica of a move that did not start is not in the assignment.
+                Stream.concat(marked.stream(), awaited.contains(id) ? partition.adding().stream() : Stream.empty())
+                    .map(broker -> new Entry(id, broker))
+                    .filter(entry -> lists.followers.contains(entry.text())
+                        || lists.has(entry) && partition.adding().contains(entry.broker))
+                    .filter(entry -> !lists.isForeign(id.partition())).forEach(owned::add);
+            }
+        });
+        List<Entry> running = owned.stream().filter(entry -> isCopying(inventory, entry)).toList();
+        limit(inventory, running);
+        return running.stream().map(Entry::id).collect(Collectors.toSet());
+    }
+
+    /** Throttles the replicas that these moves add. Returns the reason for each topic in which that is rejected. */
+    Map<String, String> add(Inventory inventory, List<Move> moves) throws ExecutionException, InterruptedException {
+        List<Entry> entries = moves.stream()
+            .flatMap(move -> move.added().stream().map(broker -> new Entry(move.id(), broker))).toList();
+        limit(inventory, entries);
+        Map<String, List<Entry>> byTopic = byTopic(entries);
+        Map<String, AlterConfigOp> changes = new HashMap<>();
+        read(byTopic.keySet()).forEach((topic, lists) -> {
+            List<Entry> added = byTopic.get(topic).stream().filter(entry -> !lists.has(entry)).toList();
+            owned.addAll(lists.followers.contains(ALL) ? byTopic.get(topic) : added);
+            if (!added.isEmpty()) {
+                changes.put(topic, change(texts(added), OpType.APPEND));
+            }
+        });
+        Map<String, String> rejected = alter(changes);
+        owned.removeIf(entry -> rejected.containsKey(entry.id.topic()) && !isCopying(inventory, entry));
+        return rejected;
+    }
+
+    /** Removes these partitions from the lists, which would otherwise outgrow the size limit of a setting. */
+    void release(Predicate<TopicPartition> ended) throws ExecutionException, InterruptedException {
+        Map<String, List<Entry>> byTopic = byTopic(owned.stream().filter(entry -> ended.test(entry.id)).toList());
+        Set<String> inUse = topics(owned.stream().map(Entry::id).filter(ended.negate()).toList());
+        Map<String, AlterConfigOp> changes = new HashMap<>();
+        read(byTopic.keySet()).forEach((topic, lists) -> {
+            Set<String> removed = texts(byTopic.get(topic));
+            Set<String> all = released.computeIfAbsent(topic, __ -> new HashSet<>());
+            all.addAll(removed);
+            if (!lists.followers.contains(ALL)) {
+                changes.put(topic, all.containsAll(lists.followers) && !inUse.contains(topic)
+                    ? change(Set.of(), OpType.DELETE) : change(removed, OpType.SUBTRACT));
+            }
+        });
+        alter(changes).forEach((topic, reason) ->
+            warnings.accept("Warning: Topic " + topic + " keeps its " + FOLLOWERS + ": " + reason));
+        owned.removeIf(entry -> ended.test(entry.id));
+    }
+
+    /** See {@link Mover.Cluster#end}. */
+    void end(Inventory inventory) throws ExecutionException, InterruptedException {
+        release(id -> !inventory.running().containsKey(id));
+        Set<Integer> busy = owned.stream().map(Entry::broker).collect(Collectors.toSet());
+        List<Integer> idle = marked.stream().filter(id -> !busy.contains(id) && inventory.responds(id)).toList();
+        Set<Integer> shared = idle.isEmpty() ? Set.of() : throttledByOthers(inventory);
+        // The order matters: without its mark, a later run would not find the entries of a broker.
+        rates.change(rates.read(idle).stream().filter(Rate::isMarked).collect(Collectors.toMap(Rate::broker,
+            each -> each.leave(shared.contains(each.broker()) ? each.value() : each.former()))));
+        marked.removeAll(idle);
+        if (!marked.isEmpty()) {
+            warnings.accept("Warning: The throttle stays on " + Outage.nodes("broker", marked) + ". Run this command "
+                + "again to remove it, when those are running and have copied their replicas.");
+        }
+    }
+
+    /** A broker has one rate for all its copies. If another reassignment depends on that, it stays and is shared. */
+    private void limit(Inventory inventory, List<Entry> entries) throws ExecutionException, InterruptedException {
+        // Each rate is set once, so that a later run can change it. Kafka's tool may remove it, though.
+        List<Rate> open = rates.read(entries.stream().map(Entry::broker).distinct().filter(inventory::responds)
+            .toList()).stream().filter(each -> !limited.contains(each.broker()) || !each.isLimited()).toList();
+        Set<Integer> shared = open.stream().anyMatch(Rate::isForeign) ? throttledByOthers(inventory) : Set.of();
+        Map<Integer, List<AlterConfigOp>> changes = new HashMap<>();
+        for (Rate each : open) {
+            boolean stays = each.isForeign() && shared.contains(each.broker());
+            if (stays) {
+                warnings.accept("Warning: Broker " + each.broker() + " keeps the throttle of another reassignment, "
+                    + "which applies to these moves too.");
+            }
+            changes.put(each.broker(), each.set(stays ? each.value() : Long.toString(rate)));
+        }
+        marked.addAll(changes.keySet());
+        rates.change(changes);
+        limited.addAll(changes.keySet());
+    }
+
+    /** The brokers that copy a throttled replica for somebody else. A topic that cannot be read may be throttled. */
+    private Set<Integer> throttledByOthers(Inventory inventory) throws ExecutionException, InterruptedException {
+        Map<String, Lists> lists = read(topics(inventory.running().keySet()));
+        Set<Integer> found = new HashSet<>();
+        inventory.running().forEach((id, target) -> target.stream().map(broker -> new Entry(id, broker))
+            .filter(entry -> !owned.contains(entry) && (inventory.partition(id) == null
+                || isCopying(inventory, entry) && lists.containsKey(id.topic()) && lists.get(id.topic()).has(entry)))
+            .forEach(entry -> found.add(entry.broker)));
+        return found;
+    }
+
+    private static boolean isCopying(Inventory inventory, Entry entry) {
+        return inventory.running().containsKey(entry.id) && inventory.partition(entry.id) != null
+            && inventory.partition(entry.id).adding().contains(entry.broker);
+    }
+
+    private Map<String, Lists> read(Set<String> topics) throws ExecutionException, InterruptedException {
+        Map<String, Lists> found = new HashMap<>();
+        AccessCheck.permitted(ClusterReader.requestTopicConfigs(admin, List.copyOf(topics)), __ -> { }).forEach(
+            (topic, config) -> found.put(topic.name(), new Lists(list(config, FOLLOWERS), list(config, LEADERS))));
+        return found;
+    }
+
+    /** Returns the reason for each topic whose change is rejected. */
+    private Map<String, String> alter(Map<String, AlterConfigOp> changes)
+            throws ExecutionException, InterruptedException {
+        Map<String, String> rejected = new HashMap<>();
+        for (List<String> batch : AdminDrainCluster.batches(List.copyOf(changes.keySet()))) {
+            Map<ConfigResource, Collection<AlterConfigOp>> request = new HashMap<>();
+            batch.forEach(topic ->
+                request.put(new ConfigResource(ConfigResource.Type.TOPIC, topic), List.of(changes.get(topic))));
+            for (var response : admin.incrementalAlterConfigs(request).values().entrySet()) {
+                AdminMoveCluster.rejection(response.getValue())
+                    .ifPresent(reason -> rejected.put(response.getKey().name(), reason));
+            }
+        }
+        return rejected;
+    }
+
+    private static AlterConfigOp change(Set<String> entries, OpType type) {
+        return new AlterConfigOp(new ConfigEntry(FOLLOWERS, String.join(",", entries)), type);
+    }
+
+    private static Set<String> list(Config config, String name) {
+        return Arrays.stream(config.get(name).value().split(",")).map(String::trim).filter(each -> !each.isEmpty())
+            .collect(Collectors.toSet());
+    }
+
+    private static Set<String> texts(List<Entry> entries) {
+        return entries.stream().map(Entry::text).collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private static Set<String> topics(Collection<TopicPartition> partitions) {
+        return partitions.stream().map(TopicPartition::topic).collect(Collectors.toSet());
+    }
+
+    private static Map<String, List<Entry>> byTopic(List<Entry> entries) {
+        return entries.stream().collect(Collectors.groupingBy(entry -> entry.id.topic()));
     }
 }

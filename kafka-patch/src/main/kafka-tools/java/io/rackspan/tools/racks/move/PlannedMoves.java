@@ -10,7 +10,6 @@ import io.rackspan.prediction.LeaderRule;
 import io.rackspan.protocol.Electable;
 import io.rackspan.tools.racks.common.ReassignmentFile;
 import io.rackspan.tools.racks.common.UsageException;
-import io.rackspan.tools.racks.move.Repair.Move;
 
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.tools.racks.move;
+
+import io.rackspan.prediction.ClusterView;
+import io.rackspan.prediction.ClusterView.Partition;
+import io.rackspan.prediction.ClusterView.Topic;
+import io.rackspan.tools.racks.common.Outage;
+
+import org.apache.kafka.common.TopicPartition;
+
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * Everything that a plan depends on.
+ *
+ * @param running the target of each running reassignment
+ * @param drained the brokers that should lead nothing
+ * @param storage the log directories of the running brokers
+ */
+public record Inventory(ClusterView view, Map<TopicPartition, List<Integer>> running, Set<Integer> drained,
+                        Map<Integer, Storage> storage) {
+
+    /** Whether a broker takes new replicas. */
+    public enum State {
+        OPEN("takes replicas"), CORDONED("is cordoned"), FULL("has no room"), SILENT("does not respond");
+
+        private final String text;
+
+        State(String text) {
+            this.text = text;
+        }
+    }
+
+    /**
+     * The log directories of one broker.
+     *
+     * @param sizes the bytes of each replica
+     * @param room  the bytes that a plan may add
+     */
+    public record Storage(State state, Map<TopicPartition, Long> sizes, long room) {
+
+        static final Storage UNLIMITED = new Storage(State.OPEN, Map.of(), Long.MAX_VALUE);
+        static final Storage SILENT = new Storage(State.SILENT, Map.of(), 0);
+    }
+
+    /** A cluster with empty partitions, in which every running broker takes replicas. */
+    public static Inventory of(ClusterView view) {
+        return new Inventory(view, Map.of(), Set.of(), Map.of());
+    }
+
+    Storage storageOf(int broker) {
+        return storage.getOrDefault(broker, Storage.UNLIMITED);
+    }
+
+    boolean responds(int broker) {
+        return view.isAlive(broker) && storageOf(broker).state != State.SILENT;
+    }
+
+    boolean isOpen(int broker) {
+        return view.isAlive(broker) && storageOf(broker).state == State.OPEN;
+    }
+
+    long size(TopicPartition id, int broker) {
+        return storageOf(broker).sizes.getOrDefault(id, 0L);
+    }
+
+    /** The size of a partition, which is that of the largest of these replicas. */
+    long size(TopicPartition id, List<Integer> replicas) {
+        long largest = 0;
+        for (int replica : replicas) {
+            largest = Math.max(largest, size(id, replica));
+        }
+        return largest;
+    }
+
+    /** The bytes that a broker still has to copy for a move. */
+    long missing(Move move, int broker) {
+        return Math.max(0, size(move.id(), move.before()) - size(move.id(), broker));
+    }
+
+    /** Returns null if the partition does not exist. */
+    Partition partition(TopicPartition id) {
+        Topic topic = view.topics().get(id.topic());
+        if (topic == null) {
+            return null;
+        }
+        List<Partition> all = topic.partitions();
+        return id.partition() < all.size() && all.get(id.partition()).index() == id.partition()
+            ? all.get(id.partition())
+            : all.stream().filter(each -> each.index() == id.partition()).findFirst().orElse(null);
+    }
+
+    /** The running reassignment of a partition that exists. */
+    Move runningMove(TopicPartition id) {
+        Partition partition = partition(id);
+        List<Integer> before = partition.replicas().stream().filter(each -> !partition.adding().contains(each))
+            .toList();
+        return new Move(id.topic(), id.partition(), before, running.get(id));
+    }
+
+    /** One sentence for each reason why running brokers get no replicas. */
+    public List<String> closedBrokers() {
+        Map<State, SortedSet<Integer>> closed = new EnumMap<>(State.class);
+        storage.forEach((broker, own) -> closed.computeIfAbsent(own.state, __ -> new TreeSet<>()).add(broker));
+        closed.remove(State.OPEN);
+        return closed.entrySet().stream().map(each -> "No replica moves to a broker that " + each.getKey().text + ": "
+            + Outage.nodes("broker", each.getValue()) + ".").toList();
+    }
+}

@@ -1,0 +1,291 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.tools.racks.move;
+
+import io.rackspan.prediction.ClusterView;
+import io.rackspan.prediction.ClusterView.Partition;
+import io.rackspan.tools.racks.common.UsageException;
+import io.rackspan.tools.racks.connect.Failures;
+import io.rackspan.tools.racks.connect.Invocation;
+
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RetriableException;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Carries out a {@link Goal} in batches. Every round reads the cluster again and starts only the moves that are still
+ * safe. All state is in the cluster, so another run continues where an interrupted one has stopped.
+ */
+final class Mover {
+
+    /** The wait for a broker, a leader or the controller, which covers a restart. */
+    static final long PATIENCE_MS = 60_000;
+
+    /** Limits the plans for topics that are created on the brokers that are being emptied. */
+    private static final int MAX_PLANS = 5;
+
+    /** The operations on the cluster. All of them can be repeated. */
+    interface Cluster {
+
+        Inventory read() throws ExecutionException, InterruptedException, UsageException;
+
+        /** Takes over the throttles of an earlier run, and returns its reassignments that are still running. */
+        Set<TopicPartition> resume(Inventory inventory, Set<TopicPartition> awaited)
+            throws ExecutionException, InterruptedException;
+
+        /** Throttles and starts the moves, and returns the reason for each one that is rejected. */
+        Map<TopicPartition, String> start(Inventory inventory, List<Move> moves)
+            throws ExecutionException, InterruptedException;
+
+        /** Removes the throttles of moves that have ended. */
+        void release(Set<TopicPartition> ended) throws ExecutionException, InterruptedException;
+
+        void elect(Set<TopicPartition> partitions) throws ExecutionException, InterruptedException;
+
+        /** Removes all throttles, except those of the moves that are still running. */
+        void end(Inventory inventory) throws ExecutionException, InterruptedException;
+
+        void pause() throws InterruptedException;
+
+        long nowMs();
+    }
+
+    /**
+     * @param last    the cluster at the end
+     * @param moved   the moves that have completed
+     * @param blocked the reason for each partition that has not moved
+     */
+    record Outcome(Inventory last, List<Move> moved, Map<TopicPartition, String> blocked) { }
+
+    private final Cluster cluster;
+    private final Goal goal;
+    private final int batch;
+    private final Progress progress;
+    private final Map<TopicPartition, Move> queued = new LinkedHashMap<>();
+    private final Map<TopicPartition, Move> started = new LinkedHashMap<>();
+    private final Map<TopicPartition, Long> endedAtMs = new HashMap<>();
+    private final Set<TopicPartition> unreleased = new HashSet<>();
+    private final Set<TopicPartition> unelected = new HashSet<>();
+    private final List<Move> moved = new ArrayList<>();
+
+    /** Moves that were rejected, changed by somebody else or given up. This run does not try them again. */
+    private final Map<TopicPartition, String> failed = new LinkedHashMap<>();
+
+    /** Moves that could not start as planned. A new plan may find other brokers for them. */
+    private final Map<TopicPartition, String> outdated = new LinkedHashMap<>();
+
+    private Inventory now;
+    private long movedBytes;
+
+    /** @param batch the most replicas that a broker copies at once */
+    Mover(Cluster cluster, Goal goal, int batch, Progress progress) {
+        this.cluster = cluster;
+        this.goal = goal;
+        this.batch = batch;
+        this.progress = progress;
+    }
+
+    /** @param first the plan for this inventory */
+    Outcome run(Inventory inventory, Plan first) throws ExecutionException, InterruptedException, UsageException {
+        now = inventory;
+        Set<TopicPartition> awaited = first.awaited().stream().map(Move::id).collect(Collectors.toSet());
+        cluster.resume(now, awaited).forEach(id -> started.put(id, now.runningMove(id)));
+        Plan plan = first;
+        for (int plans = 0; plans < MAX_PLANS && enqueue(plan); plans++) {
+            finishQueue();
+            if (!(goal instanceof Goal.Emptied)) {
+                break;
+            }
+            outdated.clear();
+            plan = Planner.plan(now, goal);
+        }
+        cluster.end(now);
+        Map<TopicPartition, String> blocked = plan.blocked();
+        if (goal instanceof Goal.Emptied) {
+            plan.all().forEach(move -> blocked.put(move.id(), "it was created or changed meanwhile"));
+            blocked.replaceAll(failed::getOrDefault);
+        } else {
+            moved.stream().filter(move -> inventory.running().containsKey(move.id()))
+                .forEach(move -> blocked.remove(move.id()));
+            blocked.putAll(outdated);
+            blocked.putAll(failed);
+        }
+        return new Outcome(now, moved, blocked);
+    }
+
+    /** Returns false if there is nothing to do. */
+    private boolean enqueue(Plan plan) {
+        plan.awaited().stream().filter(move -> !failed.containsKey(move.id()))
+            .forEach(move -> started.put(move.id(), move));
+        plan.moves().stream().filter(move -> !failed.containsKey(move.id()))
+            .forEach(move -> queued.put(move.id(), move));
+        return !queued.isEmpty() || !started.isEmpty();
+    }
+
+    private void finishQueue() throws ExecutionException, InterruptedException, UsageException {
+        long activeMs = cluster.nowMs();
+        long respondedMs = cluster.nowMs();
+        while (true) {
+            try {
+                activeMs = round() ? cluster.nowMs() : activeMs;
+                respondedMs = cluster.nowMs();
+                if (queued.isEmpty() && started.isEmpty() || respondedMs - activeMs > PATIENCE_MS) {
+                    break;
+                }
+            } catch (ExecutionException | KafkaException e) {
+                boolean mayPass = e instanceof KafkaException || e.getCause() instanceof RetriableException;
+                if (!mayPass || cluster.nowMs() - respondedMs > PATIENCE_MS) {
+                    throw e;
+                }
+                progress.interrupted(Failures.describe(e));
+            }
+            cluster.pause();
+        }
+        queued.forEach((id, move) -> outdated.put(id, Objects.requireNonNullElse(delay(move),
+            "the brokers that should copy it are busy with moves that do not end")));
+        started.forEach((id, move) -> failed.put(id, "its reassignment keeps running, but " + stall(move)));
+        queued.clear();
+        started.clear();
+    }
+
+    /** Returns true if a move has started or can advance. */
+    private boolean round() throws ExecutionException, InterruptedException, UsageException {
+        now = cluster.read();
+        List<Move> next = admissible();
+        collectEnded();
+        cluster.release(Set.copyOf(unreleased));
+        unreleased.clear();
+        cluster.elect(Set.copyOf(unelected));
+        unelected.clear();
+        next = withinBatch(next);
+        if (!next.isEmpty()) {
+            failed.putAll(cluster.start(now, next));
+        }
+        boolean isActive = !next.isEmpty() || started.values().stream().anyMatch(move -> stall(move) == null);
+        for (Move move : next) {
+            queued.remove(move.id());
+            if (failed.containsKey(move.id())) {
+                unreleased.add(move.id());
+            } else {
+                started.put(move.id(), move);
+            }
+        }
+        progress.update(cluster.nowMs(), now, moved.size(), movedBytes,
+            Stream.concat(started.values().stream(), queued.values().stream()).toList());
+        return isActive;
+    }
+
+    private void collectEnded() {
+        for (Move move : List.copyOf(started.values())) {
+            TopicPartition id = move.id();
+            Partition partition = now.partition(id);
+            if (partition != null && now.running().containsKey(id)) {
+                continue;
+            }
+            if (partition != null && hasReplicas(partition, move.after())) {
+                moved.add(move);
+                movedBytes += move.copies() * now.size(id, move.after());
+                if (needsElection(move, partition)) {
+                    unelected.add(id);
+                }
+            } else if (partition != null) {
+                // The broker that has described the partition may be behind the controller.
+                if (cluster.nowMs() - endedAtMs.computeIfAbsent(id, __ -> cluster.nowMs()) < Invocation.APPLIED_MS) {
+                    continue;
+                }
+                failed.put(id, "somebody has cancelled or changed its reassignment");
+            }
+            started.remove(id);
+            endedAtMs.remove(id);
+            unreleased.add(id);
+        }
+    }
+
+    /** Only a balance chooses leaders. Otherwise the controller moves those that it has to. */
+    private boolean needsElection(Move move, Partition partition) {
+        int preferred = move.after().get(0);
+        return !(goal instanceof Goal.Emptied) && preferred != move.before().get(0) && partition.leader() != preferred
+            && !now.drained().contains(preferred);
+    }
+
+    /** Drops the queued moves that are outdated, and returns those that could start now. */
+    private List<Move> admissible() {
+        List<Move> found = new ArrayList<>();
+        for (Move move : List.copyOf(queued.values())) {
+            TopicPartition id = move.id();
+            Partition partition = now.partition(id);
+            if (partition == null) {
+                queued.remove(id);
+            } else if (now.running().getOrDefault(id, partition.replicas()).equals(move.after())) {
+                started.put(id, queued.remove(id)); // By another run, or by a request whose response was lost.
+            } else if (now.running().containsKey(id) || !partition.replicas().equals(move.before())) {
+                outdated.put(queued.remove(id).id(), "its replicas have changed since the plan was made");
+            } else if (move.added().stream().anyMatch(broker -> now.responds(broker) && !now.isOpen(broker))) {
+                outdated.put(queued.remove(id).id(), "its new broker has been cordoned or has no room");
+            } else if (delay(move) == null) {
+                found.add(move);
+            }
+        }
+        return found;
+    }
+
+    private List<Move> withinBatch(List<Move> candidates) {
+        Map<Integer, Integer> copying = new HashMap<>();
+        started.values().stream().filter(move -> stall(move) == null).flatMap(move -> move.added().stream())
+            .forEach(broker -> copying.merge(broker, 1, Integer::sum));
+        List<Move> chosen = new ArrayList<>();
+        for (Move move : candidates) {
+            if (move.added().stream().allMatch(broker -> copying.getOrDefault(broker, 0) < batch)) {
+                move.added().forEach(broker -> copying.merge(broker, 1, Integer::sum));
+                chosen.add(move);
+            }
+        }
+        return chosen;
+    }
+
+    /** The reason why a queued move must not start now, or null. */
+    private String delay(Move move) {
+        Partition partition = now.partition(move.id());
+        if (partition.leader() < 0) {
+            return "it has no leader";
+        }
+        if (!move.added().stream().allMatch(now::responds)) {
+            return "its new broker is down or does not respond";
+        }
+        ClusterView view = now.view();
+        int accepted = Math.max(0, view.span(move.before()) - view.span(move.after()));
+        return move.inSyncSpan(view, partition.isr()) < view.span(partition.isr()) - accepted
+            ? "fewer racks would be in sync, because a replica that stays is not" : null;
+    }
+
+    /** The reason why a started move cannot advance, or null. */
+    private String stall(Move move) {
+        Partition partition = now.partition(move.id());
+        if (partition == null || !now.running().containsKey(move.id())) {
+            return null;
+        }
+        if (partition.leader() < 0) {
+            return "it has no leader";
+        }
+        if (!move.added().stream().allMatch(now.view()::isAlive)) {
+            return "its new broker is down";
+        }
+        return partition.isr().containsAll(move.added()) && !move.after().stream().allMatch(now.view()::isAlive)
+            ? "it waits for a replica that is down" : null;
+    }
+
+    private static boolean hasReplicas(Partition partition, List<Integer> replicas) {
+        return partition.replicas().size() == replicas.size() && partition.replicas().containsAll(replicas);
+    }
+}

@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.tools.racks.move;
+
+import io.rackspan.prediction.ClusterView;
+import io.rackspan.prediction.RackFailures;
+import io.rackspan.tools.racks.common.RackNames;
+import io.rackspan.tools.racks.common.Report;
+import io.rackspan.tools.racks.common.Summary;
+
+import org.apache.kafka.common.TopicPartition;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** The cost of some moves, and the cluster before and after them. */
+final class Preview {
+
+    /** The load of a broker. Its leaders are the preferred ones. */
+    record Load(long bytes, int replicas, int leaders) {
+
+        static final Load NONE = new Load(0, 0, 0);
+
+        private Load plus(Load other) {
+            return new Load(bytes + other.bytes, replicas + other.replicas, leaders + other.leaders);
+        }
+    }
+
+    record Row(int broker, String rack, Load before, Load after) { }
+
+    /**
+     * @param worst   the failures that every partition survives
+     * @param fragile the number of partitions that the loss of one rack can stop
+     */
+    private record Survival(RackFailures worst, long fragile) { }
+
+    private final Inventory inventory;
+    private final List<Move> moves;
+    private final List<Row> rows = new ArrayList<>();
+    private final Survival before;
+    private final Survival after;
+
+    /** @param topics the topics whose outages count */
+    Preview(Inventory inventory, List<Move> moves, Predicate<String> topics) {
+        this.inventory = inventory;
+        this.moves = moves;
+        ClusterView now = inventory.view();
+        ClusterView later = PlannedMoves.apply(now, moves);
+        Map<Integer, Load> loadsNow = loads(now);
+        Map<Integer, Load> loadsLater = loads(later);
+        now.brokers().forEach((id, broker) -> rows.add(new Row(id, broker.rack(),
+            loadsNow.getOrDefault(id, Load.NONE), loadsLater.getOrDefault(id, Load.NONE))));
+        rows.sort(Comparator.comparing(Row::rack));
+        before = survived(now, topics);
+        after = survived(later, topics);
+    }
+
+    private Map<Integer, Load> loads(ClusterView view) {
+        Map<Integer, Load> loads = new HashMap<>();
+        view.topics().values().forEach(topic -> topic.partitions().forEach(partition -> {
+            TopicPartition id = new TopicPartition(topic.name(), partition.index());
+            long size = inventory.size(id, inventory.partition(id).replicas());
+            partition.replicas().forEach(replica -> loads.merge(replica,
+                new Load(size, 1, replica.equals(partition.replicas().get(0)) ? 1 : 0), Load::plus));
+        }));
+        return loads;
+    }
+
+    private static Survival survived(ClusterView view, Predicate<String> topics) {
+        RackFailures.Losses losses = new RackFailures.Losses(view);
+        int racks = view.racks().size();
+        List<RackFailures> all = view.topics().values().stream().filter(topic -> topics.test(topic.name()))
+            .flatMap(topic -> topic.partitions().stream().map(each -> RackFailures.of(losses, topic, each)))
+            .toList();
+        return new Survival(all.stream().reduce(new RackFailures(racks, racks), RackFailures::and),
+            all.stream().filter(each -> each.availability() < 1).count());
+    }
+
+    long bytes() {
+        return Progress.bytes(inventory, moves);
+    }
+
+    private long bytesBetweenRacks() {
+        return moves.stream()
+            .mapToLong(move -> move.copiesBetweenRacks(inventory.view()) * inventory.size(move.id(), move.before()))
+            .sum();
+    }
+
+    /** @param rate the bytes per second of each broker, or null */
+    List<String> sentences(Long rate) {
+        long copies = moves.stream().mapToLong(Move::copies).sum();
+        long reordered = moves.stream().filter(move -> move.copies() == 0).count();
+        String cost = "The plan copies " + Report.count(copies, "replica") + " with " + Progress.size(bytes())
+            + ", of which " + Progress.size(bytesBetweenRacks()) + " change their rack."
+            + (reordered == 0 ? "" : " " + Report.count(reordered, "partition") + " only get another leader.")
+            + (rate == null || copies == 0 ? "" : " It takes at least "
+            + Progress.time(Progress.seconds(Progress.missing(inventory, moves), rate)) + ".");
+        List<String> sentences = new ArrayList<>(List.of(cost, "Racks that can fail afterwards: "
+            + Math.max(0, after.worst.availability()) + " without stopping a partition (now "
+            + Math.max(0, before.worst.availability()) + "), and " + after.worst.data() + " without data loss (now "
+            + before.worst.data() + ")."));
+        if (after.fragile > 0) {
+            sentences.add("The loss of one rack can then stop " + Report.count(after.fragile, "partition") + " (now "
+                + before.fragile + ").");
+        }
+        return sentences;
+    }
+
+    /** True if a rack has less than half of the average load per broker, as a new one does. */
+    boolean hasLightRack() {
+        double mean = rows.stream().mapToInt(row -> row.after.replicas).average().orElse(0);
+        return rows.stream().filter(row -> inventory.isOpen(row.broker))
+            .collect(Collectors.groupingBy(Row::rack, Collectors.averagingInt(row -> row.after.replicas))).values()
+            .stream().anyMatch(replicas -> replicas < mean / 2);
+    }
+
+    void addTable(Report report) {
+        report.table(List.of("BROKER", "RACK", "BYTES", "REPLICAS", "PREFERRED-LEADERS"), rows.stream()
+            .map(row -> List.<Object>of(row.broker, RackNames.list(List.of(row.rack)),
+                change(row, load -> Progress.size(load.bytes)), change(row, Load::replicas),
+                change(row, Load::leaders))).toList());
+    }
+
+    private static String change(Row row, Function<Load, Object> value) {
+        Object from = value.apply(row.before);
+        return from + (from.equals(value.apply(row.after)) ? "" : " -> " + value.apply(row.after));
+    }
+
+    void addTo(Map<String, Object> document) {
+        document.put("copies", moves.stream().mapToLong(Move::copies).sum());
+        document.put("bytes", bytes());
+        document.put("bytesBetweenRacks", bytesBetweenRacks());
+        document.put("maxRackFailuresBefore", Summary.ofFailures(before.worst.availability(), before.worst.data()));
+        document.put("maxRackFailures", Summary.ofFailures(after.worst.availability(), after.worst.data()));
+        document.put("loads", rows);
+        document.put("moves", moves);
+    }
+}
