@@ -19,6 +19,7 @@ from harness.distribution.locate import Distribution, find
 from harness.upstream_tests.classes import artifacts
 from system_tests.lib.networks import Test
 
+THIRD = "18fb57f6"  # 4.3.1-3
 _RESOLVED = Path("build", "artifacts.json")
 
 

@@ -13,6 +13,7 @@ from harness.ducktape_support.kafka_service import KafkaRacks
 from system_tests.lib import expect, outages
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.kafka_racks import TO_STOCK
+from system_tests.lib.releases import THIRD, needs_release, release
 from system_tests.lib.transactions import LONGEST_TIMEOUT, SECONDS, Transactions, begun, ended, expect_committed
 
 SWITCH = "transaction.pipelining.enable"
@@ -35,6 +36,11 @@ class Rollback(RackTest):
     def test_to_stock(self) -> None:
         """The level drops to 0 in the middle of the transactions."""
         self.roll_back("stock", lambda kafka: kafka.tool(*TO_STOCK, "--remove", seconds=SECONDS))
+
+    @needs_release(THIRD)
+    def test_to_release_3(self) -> None:
+        """The cluster stays at level 3, and keeps a setting that the release does not know."""
+        self.roll_back(str(release(THIRD).home), lambda kafka: None)
 
     def roll_back(self, distribution: str, prepare: Callable[[KafkaRacks], object]) -> None:
         """Flips the switch, restarts every node with `distribution`, and checks the outcome of each transaction."""

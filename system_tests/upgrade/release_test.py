@@ -5,11 +5,10 @@ from __future__ import annotations
 from system_tests.lib import acks, outages, values
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS
-from system_tests.lib.releases import needs_release, release
+from system_tests.lib.releases import THIRD, needs_release, release
 from system_tests.lib.writers import Writers
 
 PREVIOUS = "261ad5f"  # 4.3.1-1, whose highest level is 2
-THIRD = "18fb57f6"  # 4.3.1-3
 
 
 class ReleaseUpgrade(RackTest):
