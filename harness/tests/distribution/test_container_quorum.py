@@ -33,22 +33,25 @@ class Controllers:
             bound = {node: stack.enter_context(socket.create_server(("127.0.0.1", 0))) for node in self.containers}
             self._addresses = {node: f"127.0.0.1:{s.getsockname()[1]}" for node, s in bound.items()}
 
+    def variables(self, node: int, variable: str = "RACKSPAN_CONTROLLERS", size: int = 3) -> dict[str, str]:
+        return {
+            variable: ",".join(f"{n}@{at}" for n, at in self._addresses.items() if n <= size),
+            "CLUSTER_ID": "u1f0mCSBTk6UBl3gqAEYdg",
+            "KAFKA_NODE_ID": str(node),
+            "KAFKA_PROCESS_ROLES": "controller",
+            "KAFKA_CONTROLLER_LISTENER_NAMES": "CONTROLLER",
+            "KAFKA_LISTENERS": f"CONTROLLER://{self._addresses[node]}",
+            "KAFKA_HEAP_OPTS": "-Xmx256m",
+            "KAFKA_JVM_PERFORMANCE_OPTS": " ".join(QUICK),
+            **{f"RACKSPAN_{name}": str(place) for name, place in self.containers[node].places.items()},
+            **{name: os.environ[name] for name in ("PATH", "JAVA_HOME") if name in os.environ},
+        }
+
     def start(self, *nodes: int, variable: str = "RACKSPAN_CONTROLLERS", size: int = 3) -> None:
         for node in nodes:
             container = self.containers[node]
             shutil.copy(find("rackspan").script("kafka-server-start.sh"), container.home / "bin")
-            env = {
-                variable: ",".join(f"{n}@{at}" for n, at in self._addresses.items() if n <= size),
-                "CLUSTER_ID": "u1f0mCSBTk6UBl3gqAEYdg",
-                "KAFKA_NODE_ID": str(node),
-                "KAFKA_PROCESS_ROLES": "controller",
-                "KAFKA_CONTROLLER_LISTENER_NAMES": "CONTROLLER",
-                "KAFKA_LISTENERS": f"CONTROLLER://{self._addresses[node]}",
-                "KAFKA_HEAP_OPTS": "-Xmx256m",
-                "KAFKA_JVM_PERFORMANCE_OPTS": " ".join(QUICK),
-                **{f"RACKSPAN_{name}": str(place) for name, place in container.places.items()},
-                **{name: os.environ[name] for name in ("PATH", "JAVA_HOME") if name in os.environ},
-            }
+            env = self.variables(node, variable, size)
             with (container.home / "console").open("w") as out:
                 entry = container.home / "docker" / "entrypoint.sh"
                 self.running[node] = subprocess.Popen([entry], env=env, stdout=out, stderr=out, start_new_session=True)
@@ -99,6 +102,24 @@ def test_the_first_controller_creates_the_quorum_only_once(controllers: Controll
     controllers.start(2, 3)
     after = controllers.wait_voters()
     assert after[0] != before[0] and after[1:] == before[1:]
+
+
+def test_the_quorum_is_rescued_onto_an_empty_volume(controllers: Controllers, tmp_path: Path) -> None:
+    controllers.start(1, 2, 3)
+    controllers.wait_voters()
+    controllers.kill(1, 2, 3)
+    copy = shutil.copytree(controllers.containers[3]["DATA"], tmp_path / "copy")
+    for container in controllers.containers.values():
+        shutil.rmtree(container["DATA"])
+    chosen, variables = controllers.containers[2], controllers.variables(2)
+    inspected = chosen.start("rescue", "inspect", str(copy), **variables)
+    assert f"Newest: {copy}" in inspected.stdout and not list(chosen["DATA"].iterdir()), inspected
+    rebuilt = chosen.start("rescue", "rebuild", "--from", str(copy), **variables)
+    epoch = re.search(r"New quorum: only voter 2@.*, epoch (\d+)", rebuilt.stdout)
+    assert rebuilt.returncode == 0 and epoch, rebuilt
+    controllers.start(1, 2, 3)
+    controllers.wait_voters()
+    controllers.wait_printed(1, f"epoch={int(epoch[1]) + 1}")
 
 
 def test_data_of_a_static_quorum_starts_with_the_new_variable(controllers: Controllers) -> None:

@@ -138,6 +138,7 @@ def pod_variables(name: str, index: str = "") -> dict[str, str]:
     index = index or str(found["spec"].get("ordinals", {}).get("start", 0))
     fields = {"metadata.name": f"{name}-{index}", "metadata.labels['apps.kubernetes.io/pod-index']": index}
     fields["metadata.namespace"] = "prod"
+    fields["metadata.labels['topology.kubernetes.io/zone']"] = ""  # as before Kubernetes 1.35
     variables = dict(named("ConfigMap")["kafka-node"]["data"])
     for entry in found["spec"]["template"]["spec"]["containers"][0]["env"]:
         source = entry.get("valueFrom", {})

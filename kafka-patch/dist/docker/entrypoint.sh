@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # Starts the node of a container, or runs the command that is given. The storage is formatted when it is new.
+# `rescue inspect` and `rescue rebuild` run kafka-metadata-rescue.sh with the node's settings instead.
 # Settings: server.properties in /mnt/shared/config, else what KAFKA_ variables say (KAFKA_MIN_INSYNC_RACKS is min.insync.racks; __ is _,
 # ___ is -), else the server.properties beside this script. Variables win. kafka.docker.KafkaDockerWrapper of Apache Kafka reads them.
 # RACKSPAN_CONTROLLERS lists all controllers of a dynamic quorum as ID@HOST:PORT,...
 # Environment: CLUSTER_ID; KAFKA_...; what kafka-run-class.sh reads; and the folders RACKSPAN_SETTINGS, RACKSPAN_MOUNTED, RACKSPAN_SECRETS
 # and RACKSPAN_DATA in place of the image's.
 set -euo pipefail
-if [ $# -gt 0 ]; then exec "$@"; fi
+if [ $# -gt 0 ] && [ "$1" != rescue ]; then exec "$@"; fi
 
 here=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd -P)
 home=${here%/*}
@@ -84,6 +85,12 @@ has_metadata() {
 run_class() {
   env -u JMX_PORT -u KAFKA_LOG4J_ROOT_LOGLEVEL -u KAFKA_TOOLS_LOG4J_LOGLEVEL KAFKA_JMX_OPTS='' KAFKA_HEAP_OPTS=-Xmx256M KAFKA_LOG4J_OPTS='' \
     KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1' "$home/bin/kafka-run-class.sh" "$@"
+}
+
+# set_up: writes the settings, and formats the storage if CLUSTER_ID is set.
+set_up() {
+  KAFKA_OPTS='' run_class kafka.docker.KafkaDockerWrapper setup \
+    --default-configs-dir "$home/config" --mounted-configs-dir "$settings/base" --final-configs-dir "$settings" 2>&1
 }
 
 LEVELS='(OFF|FATAL|ERROR|WARN|INFO|DEBUG|TRACE|ALL)'
@@ -172,6 +179,15 @@ if [ -z "$controllers$(value controller.quorum.voters)$(value controller.quorum.
 fi
 if [ -n "$controllers" ]; then use_dynamic_quorum; fi
 
+if [ $# -gt 0 ]; then
+  [[ ${2:-} =~ ^(inspect|rebuild)$ ]] || refuse 2 "rescue needs the verb inspect or rebuild. See docs/operations/controllers.md."
+  output=$(unset CLUSTER_ID && set_up) || [[ $output == *"CLUSTER_ID environment variable"* ]] ||
+    refuse 1 "cannot write the settings of this node: $output"
+  options=(--config "$settings/server.properties")
+  if [ "$2" = rebuild ] && [ -n "${CLUSTER_ID:-}" ]; then options+=("--cluster-id=$CLUSTER_ID"); fi
+  exec env -u JMX_PORT -u EXTRA_ARGS "$home/bin/kafka-metadata-rescue.sh" "$2" "${options[@]}" "${@:3}"
+fi
+
 case ",$roles," in *,broker,*) alone=yes ;; *) alone='' ;; esac
 case ",$roles," in *,controller,*) ;; *) alone='' ;; esac
 voters=${controllers:-$(value controller.quorum.voters)}
@@ -185,9 +201,7 @@ elif [ -n "$known" ] && [ "$known" != "$CLUSTER_ID" ]; then
 fi
 export CLUSTER_ID
 
-# Writes the settings and formats.
-if ! output=$(KAFKA_OPTS='' run_class kafka.docker.KafkaDockerWrapper setup \
-  --default-configs-dir "$home/config" --mounted-configs-dir "$settings/base" --final-configs-dir "$settings" 2>&1); then
+if ! output=$(set_up); then
   case $known:$output in
     [!:]*"already formatted"* | [!:]*--no-initial-controllers*) output='' ;;
     :*--no-initial-controllers*) # Kafka's wrapper formats only static voters.

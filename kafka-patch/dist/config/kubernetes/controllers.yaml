@@ -31,6 +31,8 @@ spec:
             - {name: CLUSTER_ID, valueFrom: {configMapKeyRef: {name: kafka-cluster-id, key: CLUSTER_ID}}}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: KAFKA_NODE_ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
+            # Kubernetes sets this label from 1.35. Without it the rack is empty, which counts as unknown.
+            - {name: KAFKA_BROKER_RACK, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
             - {name: KAFKA_PROCESS_ROLES, value: controller}
             - {name: KAFKA_LISTENERS, value: "CONTROLLER://:9093"}
             - {name: KAFKA_ADVERTISED_LISTENERS, value: "CONTROLLER://$(POD_NAME).kafka-controllers:9093"}
