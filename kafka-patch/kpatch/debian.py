@@ -117,6 +117,8 @@ def _files(up: upstream.Upstream, folder: Path, bill: Path, root: Path) -> None:
     for source, place in (
         (f"{PACKAGE}.service", f"usr/lib/systemd/system/{PACKAGE}.service"),
         (f"{PACKAGE}.default", f"etc/default/{PACKAGE}"),
+        (f"{PACKAGE}-controller.service", f"usr/lib/systemd/system/{PACKAGE}-controller.service"),
+        (f"{PACKAGE}.default", f"etc/default/{PACKAGE}-controller"),
         ("lintian-overrides", f"usr/share/lintian/overrides/{PACKAGE}"),
     ):
         (root / place).parent.mkdir(parents=True, exist_ok=True)

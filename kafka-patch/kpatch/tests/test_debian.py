@@ -57,7 +57,7 @@ def test_all_settings_are_conffiles_and_keep_data_below_var(root: Path) -> None:
     listed = (root / "DEBIAN/conffiles").read_text().splitlines()
     assert listed == sorted(f"/{p.relative_to(root)}" for p in (root / "etc").rglob("*") if p.is_file())
     official = {f"/etc/rackspan-kafka/{p.relative_to(BUILT / 'config')}" for p in (BUILT / "config").rglob("*.*")}
-    assert set(listed) == official | {"/etc/default/rackspan-kafka"}
+    assert set(listed) == official | {"/etc/default/rackspan-kafka", "/etc/default/rackspan-kafka-controller"}
     for name in ("server", "broker", "controller"):
         text = (root / f"etc/rackspan-kafka/{name}.properties").read_text()
         assert re.findall(r"(?m)^log\.dirs=(.*)$", text) == [f"/var/lib/rackspan-kafka/{name}"]
@@ -91,8 +91,10 @@ def test_everything_belongs_to_root_and_has_the_time_of_the_release(package: Pat
     assert {(row[1], f"{row[3]} {row[4]}") for row in rows} == {("root/root", time)}
 
 
-def test_the_service_is_well_formed_and_nothing_enables_it(root: Path) -> None:
-    unit = root / "usr/lib/systemd/system/rackspan-kafka.service"
+@pytest.mark.parametrize("service", ["rackspan-kafka", "rackspan-kafka-controller"])
+def test_the_service_is_well_formed_and_nothing_enables_it(root: Path, service: str) -> None:
+    unit = root / f"usr/lib/systemd/system/{service}.service"
+    assert all(unit.name in (root / "DEBIAN" / name).read_text() for name in ("postinst", "prerm", "postrm"))
     text = unit.read_text()
     for line in ("User=rackspan-kafka", "NoNewPrivileges=yes", "ProtectSystem=full", "SuccessExitStatus=143"):
         assert f"\n{line}\n" in text
