@@ -25,6 +25,9 @@ from harness.soak.inject import FaultPlace
 from harness.soak.leaders import NeedsOperator
 from harness.soak.saturation import ROLLING, Saturation, cleaned_topics, create_cleaned, saturated
 
+# Short transactions share their requests to the coordinator and their marker requests, and one is always ending.
+SHORT_TRANSACTION_PRODUCERS = 11
+
 
 def run_cycle(
     runs: Path,
@@ -45,7 +48,7 @@ def run_cycle(
     """Writes to a new topic while `story` plays, heals, reads all, and returns the run folder.
 
     Two producers with acks=all: one repeats until its records are in, one never repeats and so knows which are not.
-    One writes in transactions and aborts some, unless two brokers share a rack: the topic of the transactions' states
+    Twelve write in transactions and abort some, unless two brokers share a rack: the topic of the transactions' states
     needs no number of racks, and could lose what both of them had acknowledged. Where the distribution has
     acks=min.insync.replicas, another one with these repeats, and at level 2 of rackspan.version the transactions have
     them too: below it, they may lose records.
@@ -85,8 +88,7 @@ def run_cycle(
             cluster.wait_in_sync()
             with run.phase("healed"), progress.step("writes after healing"):
                 moves_on(producers[0], _acked(producers[0]), enough)
-                for producer in producers:
-                    commits(producer)
+                commits(*producers)
             load.stop()
             with progress.step("replicas read"):
                 for topic in names:
@@ -112,9 +114,20 @@ def cycle_producers(bootstrap: str, topic: str, rate: float, level: int) -> list
     return [*made, quorum, replace(in_transactions, acks=quorum.acks if level >= 2 else "all")]
 
 
+def short_transactions(transactional: Produce) -> list[Produce]:
+    """Further producers like that one, with transactions of two to five records."""
+    rate = max(5.0, transactional.rate / 10)
+    return [
+        replace(transactional, producer=f"short-{n}", rate=rate, transaction_records=2 + n % 4, abort_every=3 + n % 5)
+        for n in range(SHORT_TRANSACTION_PRODUCERS)
+    ]
+
+
 def _start(load: LoadClients, cluster: KafkaCluster, topic: str, rate: float) -> list[LoadClient]:
     requested = cycle_producers(cluster.bootstrap, topic, rate, cluster.formatted_level)
-    if not _allows_transactions(cluster):
+    if _allows_transactions(cluster):
+        requested += short_transactions(requested[-1])
+    else:
         requested = [produce for produce in requested if not produce.transaction_records]
     started = [load.start(produce, cluster) for produce in requested]
     for process in started:
@@ -143,16 +156,20 @@ def moves_on(client: LoadClient, before: int, more: int = 100) -> None:
     wait_for(f"{more} acknowledgements", probe, 120)
 
 
-def commits(client: LoadClient) -> None:
-    """Waits until the client has committed a transaction that it began after now, if it writes in transactions.
+def commits(client: LoadClient, *others: LoadClient) -> None:
+    """Waits until each client that writes in transactions has committed one that it began after now.
 
     Raises WaitTimeout.
     """
-    if not client.wait_line("started", 0)["transaction_records"]:
-        return
-    before = _committed(client)
-    # The first one may be under way.
-    wait_for("two commits", lambda: _committed(client) >= before + 2 or Pending(f"{_committed(client)}, not more"), 120)
+    transactional = [c for c in (client, *others) if c.wait_line("started", 0)["transaction_records"]]
+    before = [_committed(c) for c in transactional]
+
+    def probe() -> bool | Pending:
+        more = [_committed(c) - count for c, count in zip(transactional, before, strict=True)]
+        # The first one may be under way.
+        return all(count >= 2 for count in more) or Pending(f"{more} more")
+
+    wait_for("two commits of each producer", probe, 120)
 
 
 def _committed(client: LoadClient) -> int:
