@@ -1,4 +1,4 @@
-"""Upgrades from the release that had no feature level, with data that it wrote (docs/operations/upgrade-rackspan.md)."""
+"""Upgrades from the release without a feature level, with data that it wrote (docs/operations/upgrade-rackspan.md)."""
 
 from __future__ import annotations
 
