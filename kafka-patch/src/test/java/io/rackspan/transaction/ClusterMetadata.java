@@ -45,10 +45,7 @@ final class ClusterMetadata {
             feature(TransactionVersion.FEATURE_NAME, 2), feature(RackspanVersion.FEATURE_NAME, 3), minRacks(2),
             new TopicRecord().setName("t").setTopicId(TOPIC_ID)));
         for (int id : BROKERS) {
-            RegisterBrokerRecord broker = new RegisterBrokerRecord().setBrokerId(id).setRack("r" + id).setFenced(false);
-            broker.endPoints().add(
-                new RegisterBrokerRecord.BrokerEndpoint().setName("PLAINTEXT").setHost("127.0.0.1").setPort(9000 + id));
-            records.add(broker);
+            records.add(registration(id, RackspanVersion.TRANSACTIONS_FEATURE));
             records.add(new PartitionRecord().setTopicId(TOPIC_ID).setPartitionId(id).setReplicas(BROKERS)
                 .setIsr(BROKERS).setLeader(id).setDirectories(Collections.nCopies(3, DirectoryId.UNASSIGNED)));
         }
@@ -63,6 +60,11 @@ final class ClusterMetadata {
         publish(List.of(minRacks(racks)));
     }
 
+    /** Registers a broker again as release 4.3.1-3 does. */
+    void rollBack(int broker) {
+        publish(List.of(registration(broker, RackspanVersion.RECOVERY_FEATURE)));
+    }
+
     int leader(TopicPartition partition) {
         return image.topics().getPartition(TOPIC_ID, partition.partition()).leader;
     }
@@ -70,6 +72,15 @@ final class ClusterMetadata {
     void elect(TopicPartition partition, int broker) {
         publish(List.of(
             new PartitionChangeRecord().setTopicId(TOPIC_ID).setPartitionId(partition.partition()).setLeader(broker)));
+    }
+
+    private static ApiMessage registration(int id, String feature) {
+        RegisterBrokerRecord broker = new RegisterBrokerRecord().setBrokerId(id).setRack("r" + id).setFenced(false);
+        broker.endPoints().add(
+            new RegisterBrokerRecord.BrokerEndpoint().setName("PLAINTEXT").setHost("127.0.0.1").setPort(9000 + id));
+        broker.features().add(
+            new RegisterBrokerRecord.BrokerFeature().setName(feature).setMaxSupportedVersion((short) 1));
+        return broker;
     }
 
     private static ApiMessage feature(String name, int level) {

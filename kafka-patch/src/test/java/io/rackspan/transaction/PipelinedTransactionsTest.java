@@ -83,12 +83,25 @@ final class PipelinedTransactionsTest {
             coordinator.cached(ID).orElseThrow().state());
     }
 
+    @Test
+    void completionWaitsForALoadedOutcomeThatIsNotReplicated() {
+        coordinator.end(ID, producer, TransactionResult.ABORT, TransactionVersion.TV_2, (error, next) -> { });
+        coordinator.resign();
+        log.elect(0, 0, 0);
+        coordinator.elect();
+        coordinator.loads.runAll();
+        assertEquals(TransactionState.PREPARE_ABORT, coordinator.cached(ID).orElseThrow().state());
+        replicate();
+        assertEquals(TransactionState.COMPLETE_ABORT, coordinator.cached(ID).orElseThrow().state());
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"switch", "level", "racks"})
+    @ValueSource(strings = {"switch", "level", "upgraded brokers", "racks"})
     void secondAdditionIsRejectedAsInKafkaWithout(String condition) {
         switch (condition) {
             case "switch" -> coordinator.config.isOn = false;
             case "level" -> metadata.setLevel(2);
+            case "upgraded brokers" -> metadata.rollBack(2);
             default -> metadata.setMinRacks(1);
         }
         add(PARTITIONS.get(0));

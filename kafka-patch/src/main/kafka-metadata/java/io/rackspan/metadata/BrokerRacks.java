@@ -4,6 +4,7 @@ package io.rackspan.metadata;
 import org.apache.kafka.image.ClusterImage;
 import org.apache.kafka.metadata.BrokerRegistration;
 
+import io.rackspan.common.RackspanVersion;
 import io.rackspan.protocol.Racks;
 
 import java.util.Collection;
@@ -15,7 +16,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The rack of every registered broker. Immutable, and replaced only when a rack changes, so
+ * The rack of every registered broker, and whether they all pipeline transactions. Immutable, and replaced only when that changes, so
  * that a count of racks holds as long as its set of brokers and this object are the same.
  */
 public final class BrokerRacks {
@@ -36,7 +37,11 @@ public final class BrokerRacks {
     /** When this node learned that brokers had got another rack, by System.nanoTime(). */
     private final Map<Integer, Long> relabelled;
 
-    private BrokerRacks(Map<Integer, String> racks, Map<Integer, String> before, Map<Integer, Long> relabelled) {
+    private final boolean allKnowPipelining;
+
+    private BrokerRacks(Map<Integer, String> racks, Map<Integer, String> before, Map<Integer, Long> relabelled,
+                        boolean allKnowPipelining) {
+        this.allKnowPipelining = allKnowPipelining;
         this.racks = racks;
         this.before = before;
         this.relabelled = relabelled;
@@ -47,7 +52,7 @@ public final class BrokerRacks {
         Map<Integer, String> racks = new HashMap<>();
         rackByBroker.forEach((id, rack) -> racks.put(id, rack == null ? UNNAMED : rack));
         Map<Integer, String> copy = Map.copyOf(racks);
-        return new BrokerRacks(copy, copy, Map.of());
+        return new BrokerRacks(copy, copy, Map.of(), false);
     }
 
     /**
@@ -58,8 +63,10 @@ public final class BrokerRacks {
     public BrokerRacks updated(ClusterImage cluster) {
         Map<Integer, String> now = new HashMap<>();
         cluster.brokers().forEach((id, registration) -> now.put(id, registration.rack().orElse(UNNAMED)));
+        boolean allKnow = !now.isEmpty() && cluster.brokers().values().stream()
+            .allMatch(broker -> broker.supportedFeatures().containsKey(RackspanVersion.TRANSACTIONS_FEATURE));
         if (now.equals(racks))
-            return this;
+            return allKnow == allKnowPipelining ? this : new BrokerRacks(racks, before, relabelled, allKnow);
         Map<Integer, Long> times = new HashMap<>();
         cluster.brokers().forEach((id, registration) -> {
             if (registration.relabelledNs() != null)
@@ -68,12 +75,17 @@ public final class BrokerRacks {
         Map<Integer, String> after = Map.copyOf(now);
         Map<Integer, String> old = new HashMap<>(now);
         old.putAll(racks);
-        return new BrokerRacks(after, old.equals(now) ? after : Map.copyOf(old), Map.copyOf(times));
+        return new BrokerRacks(after, old.equals(now) ? after : Map.copyOf(old), Map.copyOf(times), allKnow);
     }
 
     /** These racks, after every partition has applied what came with them. */
     public BrokerRacks settled() {
-        return before == racks ? this : new BrokerRacks(racks, racks, relabelled);
+        return before == racks ? this : new BrokerRacks(racks, racks, relabelled, allKnowPipelining);
+    }
+
+    /** True if every registered broker, fenced or not, announces {@link RackspanVersion#TRANSACTIONS_FEATURE}. */
+    public boolean allKnowPipelining() {
+        return allKnowPipelining;
     }
 
     /** The rack of a broker; null if it was never registered. */

@@ -30,6 +30,9 @@ public enum RackspanVersion implements FeatureVersion {
      */
     public static final String RECOVERY_FEATURE = "rackspan.recovery";
 
+    /** Listed in the same way by brokers that can take over pipelined transactions and handle combined markers. */
+    public static final String TRANSACTIONS_FEATURE = "rackspan.transactions";
+
     public static final RackspanVersion LATEST_PRODUCTION = RSV_3;
 
     private final short level;

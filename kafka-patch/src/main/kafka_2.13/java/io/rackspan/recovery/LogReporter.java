@@ -147,8 +147,10 @@ public final class LogReporter implements MetadataPublisher {
     /** Announces the reports in a registration, and adds those that the controller lacks to a heartbeat. */
     public void addTo(ApiMessage request) {
         if (request instanceof BrokerRegistrationRequestData registration) {
-            registration.features().add(new BrokerRegistrationRequestData.Feature()
-                .setName(RackspanVersion.RECOVERY_FEATURE).setMaxSupportedVersion((short) 1));
+            for (String feature : List.of(RackspanVersion.RECOVERY_FEATURE, RackspanVersion.TRANSACTIONS_FEATURE)) {
+                registration.features().add(
+                    new BrokerRegistrationRequestData.Feature().setName(feature).setMaxSupportedVersion((short) 1));
+            }
             Flag.LOGS_MISSING.into(registration, logsAreMissing);
         } else if (request instanceof BrokerHeartbeatRequestData heartbeat) {
             addReports(heartbeat);

@@ -16,6 +16,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import com.yammer.metrics.core.Meter;
 
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -49,6 +50,9 @@ public class EarlyAppends {
     private final Map<TransactionMetadata, Position> applied =
         Caffeine.newBuilder().weakKeys().executor(Runnable::run).<TransactionMetadata, Position>build().asMap();
 
+    /** The end of each partition of the log at its last loading, if that found a transaction with an outcome. */
+    private final Map<TopicPartition, Position> loadedOutcomes = new ConcurrentHashMap<>();
+
     private final Map<String, Object> locks =
         Caffeine.newBuilder().weakValues().executor(Runnable::run).<String, Object>build().asMap();
 
@@ -77,7 +81,8 @@ public class EarlyAppends {
             return LogAppend.REPLICATED;
         }
         return switch (change.txnState()) {
-            case COMPLETE_COMMIT, COMPLETE_ABORT -> LogAppend.LOCAL;
+            case COMPLETE_COMMIT, COMPLETE_ABORT -> areOutcomesReplicated(log, coordinatorEpoch)
+                ? LogAppend.LOCAL : LogAppend.REPLICATED;
             case ONGOING -> change.clientTransactionVersion().supportsEpochBump()
                 ? new Addition(log, coordinatorEpoch, change) : LogAppend.REPLICATED;
             default -> LogAppend.REPLICATED;
@@ -86,11 +91,18 @@ public class EarlyAppends {
 
     /**
      * A new coordinator reads up to its log end, so it can load an Ongoing record that is not replicated. A second
-     * failover could lose that record together with the Complete record before it.
+     * failover could lose that record together with the Complete record before it. Likewise, a client must not be told
+     * that its transaction is complete while the loaded outcome can still be lost.
      */
     public void loaded(TopicPartition log, int coordinatorEpoch, TransactionMetadata transaction) {
-        if (transaction.state() == TransactionState.ONGOING && pipelining.appliesToCluster()) {
+        if (!pipelining.appliesToCluster()) {
+            return;
+        }
+        TransactionState state = transaction.state();
+        if (state == TransactionState.ONGOING) {
             applied.put(transaction, logEnd(log, coordinatorEpoch));
+        } else if (state == TransactionState.PREPARE_COMMIT || state == TransactionState.PREPARE_ABORT) {
+            loadedOutcomes.put(log, logEnd(log, coordinatorEpoch));
         }
     }
 
@@ -112,6 +124,11 @@ public class EarlyAppends {
 
     public void close() {
         metrics.removeMetric(RATE);
+    }
+
+    private boolean areOutcomesReplicated(TopicPartition log, int coordinatorEpoch) {
+        Position end = loadedOutcomes.get(log);
+        return end == null || end.leaderEpoch != coordinatorEpoch || isBelowHighWatermark(end);
     }
 
     private boolean isBelowHighWatermark(Position position) {

@@ -23,8 +23,10 @@ public final class TransactionPipelining {
         this.metadata = metadata;
     }
 
+    /** An older broker could confirm an addition that it has loaded, or leave combined markers unanswered. */
     boolean isOn() {
-        return appliesToCluster() && config.getBoolean(PipeliningConfigs.TRANSACTION_PIPELINING_ENABLE);
+        return appliesToCluster() && metadata.brokerRacks().allKnowPipelining()
+            && config.getBoolean(PipeliningConfigs.TRANSACTION_PIPELINING_ENABLE);
     }
 
     /** True if any broker may pipeline transactions, whatever this broker's own setting is. */
