@@ -56,6 +56,7 @@ abstract class AutopilotFixture {
     Reach reach = Reach.ALL;
     Granted granted = Granted.ALL;
     Set<String> readOnly = Set.of();
+    Set<String> inOneRack = Set.of();
     long nowMs;
 
     Policy policy(String text) throws Exception {
@@ -86,7 +87,8 @@ abstract class AutopilotFixture {
 
     ClusterReader.Snapshot snapshot() {
         Topic[] topics = cluster.partitions.keySet().stream().map(name -> {
-            Map<String, String> own = new HashMap<>(Map.of(Views.MIN_REPLICAS, "2", Views.MIN_RACKS, "2"));
+            Map<String, String> own =
+                new HashMap<>(Map.of(Views.MIN_REPLICAS, "2", Views.MIN_RACKS, inOneRack.contains(name) ? "1" : "2"));
             if (degrades.containsKey(name)) {
                 own.putAll(Map.of(Views.MIN_RACKS, "1", Degrade.NAME, degrades.get(name).toString()));
             }

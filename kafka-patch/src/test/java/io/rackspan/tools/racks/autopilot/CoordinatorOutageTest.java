@@ -66,6 +66,16 @@ final class CoordinatorOutageTest extends AutopilotFixture {
     }
 
     @Test
+    void aTopicThatRequiresOneRackIsNotDegradedForTheTransactionLog() throws Exception {
+        inOneRack = Set.of("orders");
+        cluster.put("orders", ALL);
+        cluster.put(TRANSACTIONS, ALL, 1, 2);
+        start(DEGRADE.replace("site: a", "site: a, minInsyncReplicas: 1"), false);
+        run(30);
+        assertEquals(List.of("DEGRADE " + TRANSACTIONS), changes);
+    }
+
+    @Test
     void harmlessStatesOfTheTransactionLogDegradeNothing() throws Exception {
         cluster.put("orders", ALL);
         start(DEGRADE, false);

@@ -227,7 +227,9 @@ final class DegradePlan {
         private List<Partition> blockingCommits(Topic topic, DegradeRule rule) {
             boolean isTransactional =
                 !InternalTopics.contains(topic.name()) || topic.name().equals(GROUP_METADATA_TOPIC_NAME);
-            return isTransactional && helps(transactionLog, rule, shortOfRacks) ? shortOfRacks : List.of();
+            List<Partition> tooNarrow = shortOfRacks.stream()
+                .filter(partition -> view.span(partition.isr()) < view.declaredMinRacks(topic)).toList();
+            return isTransactional && helps(transactionLog, rule, tooNarrow) ? tooNarrow : List.of();
         }
 
         private boolean helps(Topic topic, DegradeRule rule, List<Partition> rejecting) {
