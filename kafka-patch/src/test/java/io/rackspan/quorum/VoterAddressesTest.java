@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.quorum;
 
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.utils.MockTime;
+import org.apache.kafka.raft.RaftUtil;
 import org.apache.kafka.raft.ReplicaKey;
 
 import org.junit.jupiter.api.Test;
@@ -15,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 /** The probes are fakes, so nothing is sent to these addresses. */
 final class VoterAddressesTest {
@@ -36,6 +41,16 @@ final class VoterAddressesTest {
     private static VoterAddresses quorum(String advertised, String configured, String follower) {
         return new VoterAddresses(1, Map.of(LEADER, at(advertised), FOLLOWER, at(follower)),
             Map.of(1, at(configured), 2, at(follower)));
+    }
+
+    @Test
+    void controllerThatKnowsNoPreVoteHasNoFault() {
+        VoterAddresses.Probe old = (address, voter) -> {
+            var vote = RaftUtil.singletonVoteRequest(new TopicPartition("t", 0), "id", 1, LEADER, voter, 0, 0, true);
+            throw new IOException(assertThrows(UnsupportedVersionException.class,
+                () -> MessageUtil.toByteBufferAccessor(vote, (short) 1)));
+        };
+        assertEquals(Optional.empty(), quorum("192.0.2.1", "192.0.2.1", "192.0.2.2").check(FOLLOWER, old));
     }
 
     @Test

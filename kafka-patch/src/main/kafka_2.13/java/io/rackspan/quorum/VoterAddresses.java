@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.quorum;
 
+import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.raft.ReplicaKey;
@@ -70,7 +71,10 @@ record VoterAddresses(int leaderId, Map<ReplicaKey, InetSocketAddress> advertise
                 default -> "where the response is " + error;
             };
         } catch (IOException e) {
-            return "where controller " + leaderId + " gets no response from a controller";
+            // A controller of Kafka 3.9 has responded, but cannot be asked for a pre-vote.
+            boolean isOld = e.getCause() instanceof UnsupportedVersionException old
+                && old.getMessage().contains("preVote");
+            return isOld ? null : "where controller " + leaderId + " gets no response from a controller";
         }
     }
 }

@@ -110,6 +110,15 @@ final class QuorumWarningsTest {
     }
 
     @Test
+    void wrongAddressOfTheOnlyStaticVoterIsNamed() throws Exception {
+        voters("a");
+        isStatic = true;
+        assertStatus(0);
+        reports.set(0, new ControllerReport(101, "a", WRONG));
+        assertStatus(0, "static-quorum").assertContains(WRONG);
+    }
+
+    @Test
     void votersMayShareRackIfTheOthersAreMajority() throws Exception {
         for (String racks : List.of("a", "ab", "aabbc", "a  ")) {
             voters(racks);

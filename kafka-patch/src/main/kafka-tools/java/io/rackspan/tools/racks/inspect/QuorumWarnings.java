@@ -67,6 +67,9 @@ record QuorumWarnings(QuorumHealth health, boolean isStatic) {
                     + output.kafkaCommand("kafka-features.sh", "upgrade", "--feature", "kraft.version=1")
                 : "Correct advertised.listeners before you convert it. "
                     + String.join(" ", health.wrongAddresses().values())));
+        } else if (isStatic) {
+            health.wrongAddresses().values().forEach(text ->
+                output.warn("static-quorum", text + " Correct advertised.listeners before you convert the quorum."));
         }
     }
 
