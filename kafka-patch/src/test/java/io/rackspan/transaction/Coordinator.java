@@ -43,8 +43,6 @@ final class Coordinator {
 
     private static final TransactionConfig LIMITS =
         new TransactionConfig(Integer.MAX_VALUE, 900_000, 1, (short) 3, 1 << 20, 1 << 20, 2, 1000, 1000, false, 30_000);
-    private static final NetworkClient NO_NETWORK =
-        Mockito.mock(NetworkClient.class, Mockito.withSettings().stubOnly());
     private static final Metrics METRICS = new Metrics();
 
     final SwitchedConfig config;
@@ -65,7 +63,9 @@ final class Coordinator {
         this.nextProducerId = 1000L * (id + 1);
         this.state = new StateManager(id, log.replicaManager(id, config), metadata, time);
         MarkerBatches batches = new Batches(new TransactionPipelining(config, metadata));
-        this.markers = new TransactionMarkerChannelManager(config, metadata, NO_NETWORK, state, time) {
+        // A static mock would not survive the simulation's tests, which clear Mockito's caches.
+        NetworkClient noNetwork = Mockito.mock(NetworkClient.class, Mockito.withSettings().stubOnly());
+        this.markers = new TransactionMarkerChannelManager(config, metadata, noNetwork, state, time) {
             @Override
             public MarkerBatches markerBatches() {
                 return batches;
