@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 
 from kafka import KafkaAdminClient, TopicPartition
+from kafka.errors import KafkaConnectionError
 
 from harness.cluster.cluster_view import Partition
 from harness.cluster.kafka_cluster import KafkaCluster
@@ -36,10 +37,19 @@ def reassign(cluster: KafkaCluster, topic: str, wanted: Places, seconds: float =
 
 def submit(cluster: KafkaCluster, topic: str, wanted: Places) -> None:
     """Requests these replicas of partitions, and does not wait. Raises RackspanError where that is refused."""
-    with _client(cluster) as admin:
-        requested = {TopicPartition(topic, p): list(ids) for p, ids in wanted.items()}
-        refused = {tp: e for tp, e in admin.alter_partition_reassignments(requested).items() if e is not None}
-    if refused:
+    requested = {TopicPartition(topic, p): list(ids) for p, ids in wanted.items()}
+    results: dict[TopicPartition, object] = {}
+
+    def is_answered() -> bool | Pending:
+        try:
+            with _client(cluster) as admin:
+                results.update(admin.alter_partition_reassignments(requested))
+        except KafkaConnectionError as e:  # The client asks any listed broker, and a dead one is listed until fenced.
+            return Pending(str(e))
+        return True
+
+    wait_for(f"a broker to take the reassignment of {topic}", is_answered, SECONDS, every=0.3, at_once=Exception)
+    if refused := {tp: e for tp, e in results.items() if e is not None}:
         where, error = next(iter(refused.items()))
         raise RackspanError(
             f"cannot move replicas of {topic}-{where.partition} to brokers {', '.join(map(str, requested[where]))}",
