@@ -144,6 +144,8 @@ class FullDisk(RackTest):
                 for producer in bulk:
                     load.enter_context(producer)
                 wait_for("records to fill the disk", is_filled, SECONDS)
+                for producer in bulk:  # Otherwise they could fill the new room too, while the first one is flushed.
+                    producer.stop()
                 disk.make_room()
             expect_once_in_order(kafka.bootstrap, bulk)
 

@@ -41,9 +41,13 @@ class BulkProducer:
 
     def __exit__(self, failure: type[BaseException] | None, *_: object) -> None:
         """Stops sending, and waits for the responses unless the test has failed."""
+        self.stop()
+        self._producer.flush(0 if failure else SECONDS)
+
+    def stop(self) -> None:
+        """Sends no new records. Those that are unanswered are still retried."""
         self._stopping.set()
         self._thread.join()
-        self._producer.flush(0 if failure else SECONDS)
 
     def wait_progress(self) -> None:
         """Waits until a record that is sent after this call is acknowledged. Raises WaitTimeout."""
