@@ -69,6 +69,7 @@ DEBIAN_CHECKS = (
     Need(("debootstrap",), _on_path("debootstrap"), "the test that installs the Debian package"),
     Need(("lintian",), _on_path("lintian"), "the lintian check of the Debian package"),
 )
+LAB = Need(("mmdebstrap",), _on_path("mmdebstrap"))
 BROWSER = Need(("chromium",), _on_path("chromium"), "the test that opens a report in a browser")
 
 

@@ -9,8 +9,9 @@ from pathlib import Path
 import pytest
 
 from harness.common.errors import Exit, RackspanError
+from harness.lab.packages import mirror
 from harness.tests.empty_machine import Steps, main, named, succeeded
-from harness.tests.support.machine_root import Ran, make_root, mirror
+from harness.tests.support.machine_root import Ran, make_root
 
 STANZAS = """Types: deb-src
 URIs: http://sources.invalid/debian

@@ -9,16 +9,15 @@ import os
 import re
 import shutil
 import subprocess
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
 from harness.common.errors import RackspanError, environment_error
+from harness.lab.packages import RELEASE, mirror
 from harness.tests.support.commands import in_background
 
-RELEASE = "bookworm"
 INCLUDED = "git,ca-certificates"
-_APT = Path("/etc/apt")
 # How this machine reaches registries: files of the system, files of a home, and variables of the environment.
 _SYSTEM_FILES = ("/etc/apt", "/etc/pip.conf", "/etc/npmrc", "/usr/local/share/ca-certificates", "/etc/resolv.conf")
 HOME_FILES = (
@@ -156,31 +155,6 @@ def make_root(folder: Path, log: Path, seconds: float = 1200) -> MachineRoot:
     (folder / "root").chmod(0o700)
     root._must(["update-ca-certificates"], log)
     return root
-
-
-def mirror(apt: Path = _APT) -> str:
-    """Where this machine's own apt has the release from. Raises RackspanError (exit code 4) if it has it not."""
-    for uri, suites in _sources(apt):
-        if RELEASE in suites:
-            return uri
-    raise environment_error(
-        f"cannot make an empty machine of Debian {RELEASE}",
-        observed=f"no source in {apt} has it",
-        do=f"run it on Debian {RELEASE}",
-    )
-
-
-def _sources(apt: Path) -> Iterator[tuple[str, list[str]]]:
-    """First address and suites of every source, in both formats of apt."""
-    for file in sorted(apt.glob("**/*.sources")):
-        for stanza in re.split(r"\n\s*\n", file.read_text(encoding="utf-8")):
-            fields = dict(re.findall(r"^([A-Za-z-]+):\s*(.*?)\s*$", stanza, re.MULTILINE))
-            if "deb" in fields.get("Types", "").split() and fields.get("Enabled", "yes") != "no":
-                yield fields["URIs"].split()[0], fields.get("Suites", "").split()
-    for file in sorted(apt.glob("**/*.list")):
-        for line in file.read_text(encoding="utf-8").splitlines():
-            if found := re.match(r"deb\s+(?:\[.*?\]\s+)?(\S+)\s+(\S+)", line):
-                yield found[1], [found[2]]
 
 
 def registry_variables() -> dict[str, str]:
