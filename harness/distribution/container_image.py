@@ -9,13 +9,15 @@ import hashlib
 import io
 import json
 import os
+import platform
 import re
 import shutil
 import subprocess
 import tarfile
 import tempfile
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import Any
+from typing import IO, Any
 
 from harness.common.errors import environment_error
 from harness.common.paths import locked_wait, project_root
@@ -28,6 +30,7 @@ USER = 1000  # as in the official image
 VOLUMES = ("/etc/kafka/secrets", "/var/lib/kafka/data", "/mnt/shared/config")
 ENTRY = f"{KAFKA}/docker/entrypoint.sh"
 RUN = "/etc/kafka/docker/run"  # the official image's start script, which Testcontainers calls
+ENVIRONMENT = (f"JAVA_HOME={JAVA}", f"PATH={JAVA}/bin:{KAFKA}/bin:/usr/sbin:/usr/bin:/sbin:/bin")
 HEALTH = f"--interval=5s --timeout=5s --start-period=60s --retries=3 CMD {KAFKA}/docker/healthcheck.sh"
 PROGRAMS = (
     "bash sh env echo pwd cat ls cp mv rm mkdir rmdir chmod chown touch ln stat tail head cut tr sort uniq wc tee "
@@ -64,11 +67,38 @@ def make(engine: Any, distribution: Distribution, progress: Progress) -> str:
         _write(archive, distribution)
         archive.seek(0)
         name, _, version = tag.partition(":")
-        path = f"{JAVA}/bin:{KAFKA}/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-        changes = [f"ENV JAVA_HOME={JAVA}", f"ENV PATH={path}", *_starts(distribution)]
+        changes = [*(f"ENV {variable}" for variable in ENVIRONMENT), *_starts(distribution)]
         parts = iter(lambda: archive.read(1 << 20), b"")
         engine.api.import_image_from_stream(parts, repository=name, tag=version, changes=changes)
     return tag
+
+
+def save(file: Path, distribution: Distribution, tag: str, more_variables: Sequence[str] = ()) -> Path:
+    """Writes the distribution's image as an archive, without an engine. Raises RackspanError."""
+    with tempfile.TemporaryFile() as layer:
+        _write(layer, distribution)
+        config = {"User": str(USER), "Entrypoint": [ENTRY], "Env": [*ENVIRONMENT, *more_variables]}
+        return save_layer(file, layer, tag, config)
+
+
+def save_layer(file: Path, layer: IO[bytes], tag: str, config: Mapping[str, Any]) -> Path:
+    """Writes an image of one layer, which is a tar file, in the format of `docker save`."""
+    layer.seek(0)
+    digest = hashlib.file_digest(layer, "sha256").hexdigest()  # type: ignore[arg-type]
+    architecture = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), platform.machine())
+    root = {"type": "layers", "diff_ids": [f"sha256:{digest}"]}
+    documents = {
+        "config.json": {"architecture": architecture, "os": "linux", "config": config, "rootfs": root},
+        "manifest.json": [{"Config": "config.json", "RepoTags": [tag], "Layers": ["layer.tar"]}],
+    }
+    parts = {name: io.BytesIO(json.dumps(document).encode()) for name, document in documents.items()}
+    with tarfile.open(file, "w") as tar:
+        for name, content in {**parts, "layer.tar": layer}.items():
+            entry = tarfile.TarInfo(name)
+            entry.size = content.seek(0, os.SEEK_END)
+            content.seek(0)
+            tar.addfile(entry, content)
+    return file
 
 
 def _starts(distribution: Distribution) -> list[str]:

@@ -80,6 +80,12 @@ class Sandbox:
         enter = ["nsenter", f"--target={self._pid}", *_NAMESPACES, "env", "-i"]
         return _in_groups(self._groups, [*enter, *(f"{name}={value}" for name, value in variables.items()), *arguments])
 
+    def in_network(self, arguments: Sequence[str]) -> list[str]:
+        """The command that runs a program of this machine with the network and the name servers of the sandbox."""
+        script = 'mount --bind "$1" /etc/resolv.conf && shift && exec "$@"'
+        resolver = ["sh", "-c", script, "sh", str(self.folder / "upper/etc/resolv.conf")]
+        return ["nsenter", f"--target={self._pid}", "--net", "unshare", "--mount", *resolver, *arguments]
+
     def attempt(self, *arguments: str, stdin: str = "", seconds: float = 120) -> subprocess.CompletedProcess[str]:
         """Runs a command inside, whatever its exit code. Raises RackspanError (exit code 3) after `seconds`."""
         limited = self.command(["timeout", "--kill-after=10", str(seconds), *arguments])
