@@ -66,7 +66,7 @@ def test_every_jar_has_its_licence(distribution: str) -> None:
 def test_scripts_are_executable_and_settings_are_not(distribution: str) -> None:
     home = find(distribution).home
     scripts = list((home / "docker").glob("*.sh"))
-    assert {file.name for file in scripts} == {"entrypoint.sh", "healthcheck.sh"}
+    assert {file.name for file in scripts} == {"entrypoint.sh", "healthcheck.sh", "readiness.sh"}
     for file in [*(home / "bin").iterdir(), *scripts]:
         assert file.stat().st_mode & 0o777 == 0o755, file
         assert file.read_text().startswith("#!/usr/bin/env bash\n"), file

@@ -8,6 +8,7 @@ includeObjectNames:
   - "kafka.log:type=LogManager,name=LogDirectory*,*"
   - "kafka.server:type=ReplicaManager,*"
   - "kafka.server:type=ProduceAcks,*"
+  - "kafka.server:type=Readiness,*"
   - "kafka.server:type=BrokerTopicMetrics,*"
   - "kafka.server:type=DelayedOperationPurgatory,*"
   - "kafka.controller:type=KafkaController,*"
@@ -45,6 +46,9 @@ rules:
   - pattern: kafka.server<type=ReplicaManager, name=(\w+)><>Count
     name: kafka_server_ReplicaManager_$1_total
     type: COUNTER
+  - pattern: kafka.server<type=Readiness, name=(\w+)><>Value
+    name: kafka_server_Readiness_$1
+    type: GAUGE
   - pattern: kafka.log<type=LogManager, name=(LogDirectory\w+), logDirectory="?(.+?)"?><>Value
     name: kafka_log_LogManager_$1
     type: GAUGE

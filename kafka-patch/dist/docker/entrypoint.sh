@@ -221,4 +221,5 @@ for folder in "${writable[@]}"; do
 done
 if [ -n "${KAFKA_LOG4J_ROOT_LOGLEVEL:-}" ]; then set_root_level "$settings/log4j2.yaml" "$KAFKA_LOG4J_ROOT_LOGLEVEL"; fi
 export KAFKA_LOG4J_OPTS=${KAFKA_LOG4J_OPTS:--Dlog4j2.configurationFile=$settings/log4j2.yaml}
+export RACKSPAN_READINESS_FILE=${RACKSPAN_READINESS_FILE:-$settings/readiness} # for readiness.sh
 exec "$home/bin/kafka-server-start.sh" "$settings/server.properties"

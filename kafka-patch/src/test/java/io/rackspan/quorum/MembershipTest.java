@@ -120,6 +120,26 @@ final class MembershipTest {
     }
 
     @Test
+    void controllerIsReadyOnceItIsVoterAndHasCaughtUp() {
+        assertEquals(Optional.of("the controller is starting"), membership.obstacle());
+        membership.started(7, 7, false);
+        fetch(10, new PartitionData().setHighWatermark(10));
+        assertEquals(Optional.of("the controller is not a voter"), membership.obstacle());
+        isVoter = true;
+        fetch(10, new PartitionData().setHighWatermark(20));
+        assertEquals(Optional.of("the controller has not caught up with a quorum leader"), membership.obstacle());
+        fetch(20, new PartitionData().setHighWatermark(20));
+        assertEquals(Optional.empty(), membership.obstacle());
+    }
+
+    @Test
+    void onlyVoterIsReadyAtOnce() {
+        isVoter = true;
+        membership.started(0, 7, true);
+        assertEquals(Optional.empty(), membership.obstacle());
+    }
+
+    @Test
     void onlyControllersReportTheirRack() {
         FetchRequestData fetch = fetchAt(0);
         new Membership(null, network, () -> false).send(new RaftRequest.Outbound(1, fetch, LEADER, 0));

@@ -34,6 +34,7 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -58,6 +59,7 @@ public final class Membership implements NetworkChannel {
     /** Null on a node that is only a broker. */
     private final String rack;
     private volatile int epochOfOthers;
+    private volatile boolean hasStarted;
     private volatile boolean wasVoter;
 
     /** Only the Raft thread uses these. */
@@ -103,6 +105,21 @@ public final class Membership implements NetworkChannel {
                 + "stops instead of leading a second quorum. Keep a copy of its metadata log, and follow 'Replace a "
                 + "controller' in " + RescueMarks.PAGE + ".");
         }
+        if (leads) {
+            wasVoter = true;
+        }
+        hasStarted = true;
+    }
+
+    /** Returns the reason why the quorum cannot rely on this controller yet, if there is one. */
+    public Optional<String> obstacle() {
+        if (!hasStarted) {
+            return Optional.of("the controller is starting");
+        }
+        if (!isVoter.getAsBoolean()) {
+            return Optional.of("the controller is not a voter");
+        }
+        return wasVoter ? Optional.empty() : Optional.of("the controller has not caught up with a quorum leader");
     }
 
     @Override
