@@ -7,10 +7,12 @@
 #       --config min.insync.replicas=2 --config min.insync.racks=3
 #     docker compose kill c
 #     docker compose exec a kafka-topics.sh --bootstrap-server a:9092 --describe --under-min-rack-isr-partitions
-#     docker compose down --volumes
+#     docker compose down --volumes --timeout 1  # discards the data, so it need not wait for a clean shutdown
 #
 # Where there is no registry: `./rackspan image`, and IMAGE=<what it prints> docker compose up --wait
-x-image: &image ${IMAGE:-rackspan}
+x-service: &service
+  image: ${IMAGE:-rackspan}
+  stop_grace_period: 7m  # a broker waits up to 5 minutes for a controller, then flushes its logs
 x-node: &node
   CLUSTER_ID: rackspan-compose-try-0
   KAFKA_HEAP_OPTS: -Xmx512m
@@ -22,19 +24,19 @@ x-node: &node
   KAFKA_LISTENERS: INSIDE://:9092,CONTROLLER://:9093,OUTSIDE://:19092
 services:
   a:
-    image: *image
+    <<: *service
     hostname: a
     environment: {<<: *node, KAFKA_NODE_ID: 1, KAFKA_BROKER_RACK: a, KAFKA_ADVERTISED_LISTENERS: "INSIDE://a:9092,CONTROLLER://a:9093,OUTSIDE://localhost:19092"}
     ports: ["127.0.0.1:19092:19092"]
     volumes: ["data-a:/var/lib/kafka/data"]
   b:
-    image: *image
+    <<: *service
     hostname: b
     environment: {<<: *node, KAFKA_NODE_ID: 2, KAFKA_BROKER_RACK: b, KAFKA_ADVERTISED_LISTENERS: "INSIDE://b:9092,CONTROLLER://b:9093,OUTSIDE://localhost:29092"}
     ports: ["127.0.0.1:29092:19092"]
     volumes: ["data-b:/var/lib/kafka/data"]
   c:
-    image: *image
+    <<: *service
     hostname: c
     environment: {<<: *node, KAFKA_NODE_ID: 3, KAFKA_BROKER_RACK: c, KAFKA_ADVERTISED_LISTENERS: "INSIDE://c:9092,CONTROLLER://c:9093,OUTSIDE://localhost:39092"}
     ports: ["127.0.0.1:39092:19092"]

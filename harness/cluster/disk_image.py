@@ -65,7 +65,7 @@ class DiskImage:
             _run(f"mkfs.{file_system}", "-q", new)
             _run("mount", "-o", "loop", new, filling)
             try:
-                shutil.rmtree(filling / "lost+found", ignore_errors=True)  # Kafka rejects unknown directories.
+                shutil.rmtree(filling / "lost+found", ignore_errors=True)  # Stock Kafka rejects it.
                 _run("cp", "-a", f"{self.directory}/.", filling)
             finally:
                 _run("umount", filling)

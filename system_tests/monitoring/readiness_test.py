@@ -77,7 +77,7 @@ class Readiness(RackTest):
             kafka.kafka.stop("b1")
             replace_disk(node)
             second = f"{node.host.root}/second"
-            node.host.run(["mkdir", second])
+            node.host.run(["mkdir", "-p", f"{second}/lost+found"])
             node.host.write(f"{second}/meta.properties", meta_properties(kafka.kafka.state.cluster_id, 2, random_id()))
             set_log_dirs(node, node.data_dir, second)
             _start(kafka, "b1")
@@ -141,8 +141,7 @@ class Readiness(RackTest):
             kafka.kafka.stop([standby, "b1"])
             _write(kafka, "orders")
             kafka.kafka.start([standby, "b1"], distribution=current)
-            for name in (standby, "b1"):
-                wait_for(f"{name} to be ready", lambda name=name: _gauge(kafka, name) == 1, SECONDS)  # type: ignore[misc]
+            wait_for("both to be ready", lambda: _gauge(kafka, standby) == _gauge(kafka, "b1") == 1, SECONDS)
             assert kafka.in_sync("orders") == {0: {1, 2}}
 
 

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -25,6 +27,7 @@ NET = "198.19.77"
 ADDRESS = f"{NET}.10"
 ID = "u1f0mCSBTk6UBl3gqAEYdg"
 DATA = "/var/lib/kafka/data"
+READINESS = "/opt/kafka/docker/readiness.sh"
 SMALL = {"KAFKA_HEAP_OPTS": "-Xmx384m", "KAFKA_JVM_PERFORMANCE_OPTS": " ".join(QUICK)}
 # As the pods of config/kubernetes have it. A tmpfs of Docker belongs to root; an emptyDir does not.
 RESTRICTED: dict[str, Any] = {
@@ -73,6 +76,16 @@ def wait_healthy(container: Any) -> None:
         return state["Health"]["Status"] == "healthy" or Pending(str(state["Health"])[-400:])
 
     wait_for("a healthy container", health, STUCK, at_once=AssertionError)
+
+
+def wait_ready(container: Any) -> None:
+    def readiness() -> bool | Pending:
+        container.reload()
+        assert container.attrs["State"]["Running"], container.logs()[-3000:]
+        done = container.exec_run(READINESS)
+        return done.exit_code == 0 or Pending(done.output.decode())
+
+    wait_for("a ready container", readiness, STUCK, every=1, at_once=AssertionError)
 
 
 def run(container: Any, script: str, code: int = 0) -> str:
@@ -137,6 +150,26 @@ def test_variables_make_a_node_of_a_rack(engine: Any, image: str) -> None:
                 assert f"to cluster {ID}. " in error
     finally:
         net.remove()
+
+
+def test_a_restarted_node_on_volume_roots_becomes_ready(engine: Any, image: str, tmp_path: Path) -> None:
+    """Its log and metadata directories have a lost+found that only root can read. The kill leaves a stale state."""
+    volumes = {}
+    for name, place in {"data": DATA, "metadata": "/metadata"}.items():
+        (tmp_path / name / "lost+found").mkdir(0o700, parents=True)
+        os.chown(tmp_path / name, 0, container_image.USER)
+        (tmp_path / name).chmod(0o2775)
+        volumes[str(tmp_path / name)] = {"bind": place}
+    variables = {**SMALL, "KAFKA_METADATA_LOG_DIR": "/metadata"}
+    with started(engine, image, variables, volumes=volumes, user="1000:1000") as node:
+        wait_ready(node)
+        node.kill()
+        node.wait()
+        node.start()
+        is_ready = node.exec_run(READINESS).exit_code == 0
+        assert not is_ready or node.logs().count(b"This node is ready") == 2
+        wait_ready(node)
+        assert printed(node, "head -c 2 /tmp/kafka/readiness") == "1 "
 
 
 def test_java_has_the_modules_for_kerberos_ldap_and_jmx(engine: Any, image: str) -> None:

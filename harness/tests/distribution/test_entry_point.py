@@ -4,6 +4,8 @@ containers.
 
 from __future__ import annotations
 
+import os
+import re
 import socket
 from pathlib import Path
 
@@ -160,6 +162,32 @@ def test_an_invalid_log_level_is_rejected(container: Container, variable: str) -
 def test_tools_log_at_the_requested_level(container: Container, variables: dict[str, str]) -> None:
     done = container.start(str(container.home / "bin" / "kafka-storage.sh"), "random-uuid", **variables)
     assert done.returncode == 0 and ("] INFO " in done.stderr) == bool(variables), done.stderr
+
+
+@pytest.mark.variant
+@pytest.mark.parametrize(
+    ("variables", "addresses", "expected"),
+    [
+        ({}, "echo 192.0.2.7 192.0.2.8", ["192.0.2.7"]),
+        ({}, "exit 1", []),
+        ({"KAFKA_JMX_HOSTNAME": "given"}, "echo 192.0.2.7", ["given"]),
+        ({"KAFKA_JMX_OPTS": "-Djava.rmi.server.hostname=own"}, "echo 192.0.2.7", []),
+    ],
+)
+def test_jmx_names_the_first_address_by_default(
+    container: Container, tmp_path: Path, variables: dict[str, str], addresses: str, expected: list[str]
+) -> None:
+    (tmp_path / "hostname").write_text(f"#!/bin/sh\n{addresses}\n")
+    (tmp_path / "hostname").chmod(0o755)
+    path = f"{tmp_path}:{os.environ['PATH']}"
+    done = container.start(CLUSTER_ID=ID, PATH=path, KAFKA_JMX_PORT="9999", **SEVERAL, **variables)
+    assert done.returncode == 0 and re.findall(r"rmi\.server\.hostname=(\S*)", done.stdout) == expected, done
+
+
+def test_compose_waits_for_a_clean_shutdown() -> None:
+    """A broker waits up to 5 minutes for a controller, and then flushes its logs."""
+    services = yaml.safe_load((project_root() / "compose.yaml").read_text())["services"]
+    assert {service.get("stop_grace_period") for service in services.values()} == {"7m"}
 
 
 def test_a_command_runs_in_place_of_the_node(container: Container) -> None:

@@ -13,7 +13,7 @@ from harness.common.paths import project_root
 from harness.distribution.locate import find
 
 SOURCE = project_root() / "kafka-patch" / "dist" / "docker"
-SERVER = '#!/bin/sh\necho "id=$CLUSTER_ID" "$KAFKA_LOG4J_OPTS"\ncat "$1"\n'
+SERVER = '#!/bin/sh\necho "id=$CLUSTER_ID" "$KAFKA_LOG4J_OPTS" "$KAFKA_OPTS"\ncat "$1"\n'
 
 
 class Container:

@@ -109,7 +109,11 @@ fi
 
 if [ -n "${KAFKA_JMX_PORT:-}" ]; then export JMX_PORT=$KAFKA_JMX_PORT; fi
 unset KAFKA_JMX_PORT # or it would become the setting jmx.port
-if [ -n "${KAFKA_JMX_HOSTNAME:-}" ]; then export KAFKA_OPTS="-Djava.rmi.server.hostname=$KAFKA_JMX_HOSTNAME ${KAFKA_OPTS:-}"; fi
+jmx_host=${KAFKA_JMX_HOSTNAME:-}
+if [ -z "$jmx_host" ] && [ -n "${JMX_PORT:-}" ] && [[ "${KAFKA_JMX_OPTS:-} ${KAFKA_OPTS:-}" != *-Djava.rmi.server.hostname=* ]]; then
+  read -r jmx_host _ < <(hostname -i 2> /dev/null) || true # the container's first address, as in the official image
+fi
+if [ -n "$jmx_host" ]; then export KAFKA_OPTS="-Djava.rmi.server.hostname=$jmx_host ${KAFKA_OPTS:-}"; fi
 
 # As in the official image: files by name, passwords by the name of a file.
 for store in KEYSTORE TRUSTSTORE; do
