@@ -119,6 +119,37 @@ def test_the_service_outlasts_a_controller_outage() -> None:
     assert int(unit["TimeoutStopSec"].removesuffix("min")) >= 5 + 2
 
 
+def run_script(folder: Path, name: str, *arguments: str) -> tuple[list[str], str]:
+    """Runs a maintainer script on paths below `folder`. Returns its calls of deb-systemd-invoke, and its messages."""
+    text = re.sub(r"/(run/systemd|var|usr/share)/", rf"{folder}/\1/", (debian.SOURCES / name).read_text())
+    (folder / "run/systemd/system").mkdir(parents=True, exist_ok=True)
+    for program in ("adduser", "install", "systemctl", "deb-systemd-invoke"):
+        (folder / program).write_text('#!/bin/sh\necho "$*" >> "$0.calls"\n')
+        (folder / program).chmod(0o755)
+    calls = folder / "deb-systemd-invoke.calls"
+    calls.write_text("")
+    environment = {"PATH": f"{folder}:/usr/bin:/bin"}
+    done = subprocess.run(["sh", "-c", text, name, *arguments], env=environment, capture_output=True, text=True)
+    assert done.returncode == 0, done
+    return calls.read_text().splitlines(), done.stderr
+
+
+def test_an_upgrade_restarts_a_running_autopilot_and_a_removal_stops_it(tmp_path: Path) -> None:
+    assert run_script(tmp_path, "postinst", "configure", "") == ([], "")
+    assert run_script(tmp_path, "postinst", "configure", "4.3.1-3")[0][-1] == "try-restart rackspan-autopilot*.service"
+    assert "autopilot" not in str(run_script(tmp_path, "prerm", "upgrade", "4.3.1-4"))
+    assert run_script(tmp_path, "prerm", "remove")[0][0] == "stop rackspan-autopilot*.service"
+
+
+def test_an_upgrade_names_the_processes_that_use_deleted_files(tmp_path: Path) -> None:
+    jar = tmp_path / "usr/share/rackspan-kafka/libs/old.jar"
+    jar.parent.mkdir(parents=True)
+    with jar.open("w"):
+        assert run_script(tmp_path, "postinst", "configure", "4.3.1-3")[1] == ""
+        jar.unlink()
+        assert f"restart the processes {os.getpid()}, " in run_script(tmp_path, "postinst", "configure", "4.3.1-3")[1]
+
+
 def test_licences_of_all_jars_are_in_the_copyright_file(root: Path) -> None:
     text = (root / "usr/share/doc/rackspan-kafka/copyright").read_text()
     paragraphs = text.split("\n\n")
