@@ -188,6 +188,7 @@ def test_questions_about_racks_are_answered_or_refused(cluster: KafkaCluster, tm
     for arguments, text in (
         (("drain", "9"), "Broker 9 is not registered. Brokers: [1, 2].\n"),
         (("ok-to-stop", "1", "--accept-topic", "none"), "Topic 'none' does not exist.\n"),
+        (("roll", "--dry-run", "--accept-topic", "none"), "Topic 'none' does not exist.\n"),
         (("audit", "--replication-factor", "2"), "--replication-factor and --max-partitions need --repair FILE.\n"),
         (("what-if",), "Give either --lose or --all-racks.\n"),
         (("preflight", "--level", "1", "--remove"), f"{ALL_OF_IT}\n"),

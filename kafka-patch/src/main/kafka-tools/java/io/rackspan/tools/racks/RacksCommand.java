@@ -23,6 +23,7 @@ import io.rackspan.tools.racks.move.RebalanceVerb;
 import io.rackspan.tools.racks.move.ReplaceRackVerb;
 import io.rackspan.tools.racks.preflight.PreflightVerb;
 import io.rackspan.tools.racks.recover.RecoverVerb;
+import io.rackspan.tools.racks.roll.RollVerb;
 import io.rackspan.tools.racks.verify.VerifyVerb;
 
 import org.apache.kafka.clients.NetworkClient;
@@ -59,6 +60,7 @@ public final class RacksCommand {
         new StatusVerb(),
         new WhatIfVerb(),
         new OkToStopVerb(),
+        new RollVerb(),
         new DrainVerb(),
         new AutopilotVerb(),
         new RebalanceVerb(),

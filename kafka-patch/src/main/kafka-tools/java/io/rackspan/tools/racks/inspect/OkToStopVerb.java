@@ -103,7 +103,8 @@ public final class OkToStopVerb implements Verb {
         return obstacles.stream().allMatch(OkToStopVerb::isTemporary);
     }
 
-    private static boolean isTemporary(Obstacle obstacle) {
+    /** True if the obstacle can go away by itself. */
+    public static boolean isTemporary(Obstacle obstacle) {
         return !obstacle.waitFor().isEmpty() || obstacle.answer() == Verdict.UNKNOWN && obstacle.topic() != null;
     }
 
@@ -138,7 +139,7 @@ public final class OkToStopVerb implements Verb {
     }
 
     /** Groups topics with the same obstacle. Obstacles that waiting does not remove come first. */
-    private static void addObstacles(Report report, List<Obstacle> obstacles) {
+    public static void addObstacles(Report report, List<Obstacle> obstacles) {
         Map<String, Map<String, List<Integer>>> groups = new LinkedHashMap<>();
         for (Obstacle obstacle : obstacles.stream().sorted(Comparator.comparing(OkToStopVerb::isTemporary)).toList()) {
             String text = obstacle.reason() + (obstacle.waitFor().isEmpty() ? "" : "; wait for " + awaited(obstacle));
@@ -192,14 +193,17 @@ public final class OkToStopVerb implements Verb {
         }
     }
 
-    /** True if the stop would do more than make the partition unavailable. */
     private static boolean losesRecords(Check check, Obstacle obstacle) {
-        Topic topic = obstacle.topic() == null ? null : check.view.topics().get(obstacle.topic());
-        return topic != null && check.view.settings(topic).uncleanElection() && topic.partitions().stream()
+        return losesRecords(check.view, check.loss, obstacle);
+    }
+
+    /** True if the stop would do more than make the partition unavailable. */
+    public static boolean losesRecords(ClusterView view, Loss loss, Obstacle obstacle) {
+        Topic topic = obstacle.topic() == null ? null : view.topics().get(obstacle.topic());
+        return topic != null && view.settings(topic).uncleanElection() && topic.partitions().stream()
             .filter(partition -> partition.index() == obstacle.partition())
-            .filter(partition -> !check.loss.brokers().containsAll(partition.replicas()))
-            .anyMatch(partition ->
-                Predictor.predict(check.view, topic, partition, check.loss, Verdict.YES).safe() == Verdict.NO);
+            .filter(partition -> !loss.brokers().containsAll(partition.replicas()))
+            .anyMatch(partition -> Predictor.predict(view, topic, partition, loss, Verdict.YES).safe() == Verdict.NO);
     }
 
     private static String command(Request request, List<String> accept, Output output, String... more) {
@@ -224,7 +228,7 @@ public final class OkToStopVerb implements Verb {
         return obstacles.stream().map(Obstacle::topic).filter(Objects::nonNull).distinct().toList();
     }
 
-    private static Map<String, Object> document(Obstacle obstacle) {
+    public static Map<String, Object> document(Obstacle obstacle) {
         Map<String, Object> found = new LinkedHashMap<>();
         found.put("topic", obstacle.topic());
         found.put("partition", obstacle.partition());

@@ -17,7 +17,7 @@ import java.util.Collections;
 import java.util.List;
 
 /** Finds what would suffer from a clean shutdown of brokers: what works now and would not, and what waits for replicas already. */
-final class StopCheck {
+public final class StopCheck {
 
     /**
      * One obstacle.
@@ -28,7 +28,7 @@ final class StopCheck {
      * @param reason    what would happen
      * @param waitFor   the replicas that have to be in sync before, or the voters that have to be back; empty if waiting does not help
      */
-    record Obstacle(String topic, int partition, Verdict answer, String reason, List<Integer> waitFor) { }
+    public record Obstacle(String topic, int partition, Verdict answer, String reason, List<Integer> waitFor) { }
 
     private StopCheck() {
     }
@@ -37,7 +37,7 @@ final class StopCheck {
         return obstacles.stream().map(Obstacle::answer).reduce(Verdict.YES, Verdict::and);
     }
 
-    static List<Obstacle> obstacles(ClusterView view, Loss loss) {
+    public static List<Obstacle> obstacles(ClusterView view, Loss loss) {
         List<Obstacle> found = new ArrayList<>();
         Verdict quorum = Quorum.after(view, loss);
         if (quorum != Verdict.YES)

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.tools.racks.roll;
+
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Runs a command with /bin/sh. Names from the cluster reach it only as the values of environment variables. */
+final class ShellCommand implements RestartCommand {
+
+    /**
+     * The JVM would replace non-ASCII characters in the C locale, so the values arrive as octal escapes. The standard
+     * output is reserved for the report, and commands that run at the same time cannot share the input.
+     */
+    private static final String LAUNCHER = """
+        ROLL_NODE=$1 ROLL_ROLES=$2 ROLL_HOST=$(printf %b "$3") ROLL_RACK=$(printf %b "$4")
+        export ROLL_NODE ROLL_ROLES ROLL_HOST ROLL_RACK
+        exec /bin/sh -c -- "$(printf %b "$5")" < /dev/null >&2
+        """;
+
+    private static final long GRACE_MS = 10_000;
+    private static final long STEP_MS = 20;
+
+    private final String text;
+
+    ShellCommand(String text) {
+        this.text = text;
+    }
+
+    @Override
+    public Run start(Target target) throws IOException {
+        String ids = target.ids().stream().map(String::valueOf).collect(Collectors.joining(","));
+        String roles = target.members().stream().flatMap(member -> Arrays.stream(member.roles().split(",")))
+            .distinct().sorted().collect(Collectors.joining(","));
+        Process process = new ProcessBuilder("/bin/sh", "-c", LAUNCHER, "roll", ids, roles, escaped(target.host()),
+            escaped(target.rack()), escaped(text)).redirectOutput(Redirect.DISCARD).redirectError(Redirect.INHERIT)
+            .start();
+        return new Run() {
+            @Override
+            public OptionalInt exitCode() {
+                return process.isAlive() ? OptionalInt.empty() : OptionalInt.of(process.exitValue());
+            }
+
+            @Override
+            public void terminate() throws InterruptedException {
+                end(Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList());
+            }
+        };
+    }
+
+    /** Ends the commands that are still running, which could otherwise stop a node that nobody watches. */
+    static void terminateAll() {
+        ProcessHandle.current().descendants().toList().forEach(ProcessHandle::destroy);
+    }
+
+    private static void end(List<ProcessHandle> processes) throws InterruptedException {
+        processes.forEach(ProcessHandle::destroy);
+        for (long ms = 0; ms < GRACE_MS && processes.stream().anyMatch(ProcessHandle::isAlive); ms += STEP_MS) {
+            TimeUnit.MILLISECONDS.sleep(STEP_MS);
+        }
+        processes.forEach(ProcessHandle::destroyForcibly);
+    }
+
+    private static String escaped(String value) {
+        StringBuilder escaped = new StringBuilder();
+        for (byte each : value.getBytes(StandardCharsets.UTF_8)) {
+            escaped.append(each < ' ' || each == '\\' ? "\\0%03o".formatted(each & 0xff) : (char) each);
+        }
+        return escaped.toString();
+    }
+}
