@@ -72,7 +72,8 @@ class Roll(RackTest):
     def roll(self, user: str, *options: str) -> Iterator[subprocess.Popen[str]]:
         """Runs the verb of this build. Its progress goes to roll.log."""
         cluster = self.kafka.kafka
-        record = f'echo "$ROLL_NODE $ROLL_ROLES $ROLL_RACK" >> {shlex.quote(str(self.requests))}'
+        # The heap of the tool must not reach a node that the command starts.
+        record = f'echo "$ROLL_NODE $ROLL_ROLES $ROLL_RACK$KAFKA_HEAP_OPTS" >> {shlex.quote(str(self.requests))}'
         command = [find("rackspan").script("kafka-racks.sh"), "roll", "-o", "json", "--exec", record, *options]
         command += ["--bootstrap-server", cluster.plan.secure_bootstrap.split(",")[0]]
         command += ["--command-config", str(client_file(cluster.folder, user))]

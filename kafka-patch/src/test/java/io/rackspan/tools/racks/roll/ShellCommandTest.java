@@ -8,11 +8,13 @@ import org.apache.kafka.test.TestUtils;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 class ShellCommandTest {
@@ -21,9 +23,12 @@ class ShellCommandTest {
     Path folder;
 
     private RestartCommand.Run start(String command, String host, String rack) throws Exception {
-        Target target = new Target(List.of(new Member(1, host, 9092, rack, true, false),
+        return new ShellCommand("cd " + Shell.quote(folder.toString()) + "; " + command).start(target(host, rack));
+    }
+
+    private static Target target(String host, String rack) {
+        return new Target(List.of(new Member(1, host, 9092, rack, true, false),
             new Member(101, host, 9093, "", false, true)), List.of(1, 101));
-        return new ShellCommand("cd " + Shell.quote(folder.toString()) + "; " + command).start(target);
     }
 
     private static int exitCode(RestartCommand.Run run) throws Exception {
@@ -45,6 +50,15 @@ class ShellCommandTest {
     @Test
     void aCommandThatReadsItsInputDoesNotHang() throws Exception {
         assertEquals(7, exitCode(start("cat; exit 7", "host", "a")));
+    }
+
+    @Test
+    void anInterruptionEndsTheRunningCommandsAndAllowsNoOther() throws Exception {
+        ShellCommand command = new ShellCommand("exec sleep 600");
+        RestartCommand.Run run = command.start(target("host", "a"));
+        command.close();
+        assertEquals(143, exitCode(run));
+        assertThrows(IOException.class, () -> command.start(target("host", "a")));
     }
 
     @Test

@@ -40,8 +40,8 @@ record RollReport(RollOptions options, RollState state, List<Step> steps, List<I
             OkToStopVerb.addObstacles(report, failure.obstacles);
             addRemedy(report, output);
             if (state.hasBegun()) {
-                report.note("Not finished: " + Outage.nodes("node", remaining) + ". The progress is saved in "
-                    + state.path().toAbsolutePath() + ".").next(RESUME);
+                report.note((remaining.isEmpty() ? "" : "Not finished: " + Outage.nodes("node", remaining) + ". ")
+                    + "The progress is saved in " + state.path().toAbsolutePath() + ".").next(RESUME);
             }
         } else if (options.dryRun()) {
             report.next("Repeat the command without --dry-run.");

@@ -85,17 +85,18 @@ public final class RollVerb implements Verb {
         String given = call.options().getString("state_file");
         Path file = Path.of(given == null ? "roll-" + clusterId.replaceAll("[^\\w-]", "_") + ".json" : given);
         try (RollState state = RollState.read(file, clusterId, call.options().getBoolean("resume"))) {
+            ShellCommand shell = new ShellCommand(command);
+            Roll roll = new Roll(cluster, shell, state, options, new Progress(System.err, Time.SYSTEM), Time.SYSTEM);
             Thread onSignal = new Thread(() -> {
-                ShellCommand.terminateAll();
+                shell.close();
                 System.err.println("Interrupted. " + (state.hasBegun() ? RollReport.RESUME : "No node was restarted."));
             });
             Runtime.getRuntime().addShutdownHook(onSignal);
             try {
-                return run(new Roll(cluster, new ShellCommand(command), state, options,
-                    new Progress(System.err, Time.SYSTEM), Time.SYSTEM), first, state, options, call.output());
+                return run(roll, first, state, options, call.output());
             } finally {
                 remove(onSignal);
-                ShellCommand.terminateAll();
+                shell.close();
             }
         }
     }
