@@ -1,5 +1,5 @@
 """The manifests of config/kubernetes: right by the schemas of Kubernetes, fitting each other, and settings that Kafka
-takes. No cluster of Kubernetes runs here.
+takes. They are generated from the chart, and system_tests/labs runs them on Kubernetes.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from harness.distribution import container_image
 from harness.distribution.locate import find
 from harness.tests.support.entry_point import Container
 from harness.tests.support.limits import STUCK
-from harness.tests.support.markdown_pages import code_blocks
+from harness.tests.support.markdown_pages import table_rows
 
 FOLDER = project_root() / "kafka-patch" / "dist" / "config" / "kubernetes"
 PAGE = project_root() / "docs" / "operations" / "kubernetes.md"
@@ -126,8 +126,9 @@ def test_containers_are_those_of_the_image() -> None:
         assert (security["runAsUser"], security["fsGroup"], security["runAsNonRoot"]) == (container_image.USER,) * 2 + (
             True,
         )
-        check = Path(container["readinessProbe"]["exec"]["command"][0])
-        assert (kafka.home / check.relative_to(container_image.KAFKA)).is_file()
+        for probe, script in {"startupProbe": "healthcheck.sh", "readinessProbe": "readiness.sh"}.items():
+            assert container[probe]["exec"]["command"] == [f"{container_image.KAFKA}/docker/{script}"]
+            assert (kafka.home / "docker" / script).is_file()
         mounts = {m["mountPath"] for m in container["volumeMounts"]}
         assert mounts == {"/var/lib/kafka/data", "/tmp", f"{container_image.KAFKA}/logs", "/mnt/shared/config"}
 
@@ -219,26 +220,34 @@ def test_kubernetes_never_restarts_a_node_for_an_update_or_puts_two_controllers_
     assert (spread["minDomains"], spread["maxSkew"]) == (controllers["replicas"], 1)
 
 
-KUBECTL = """
-kubectl() {
-  case $1 in
-    get) echo "$4" >&2; printf 'pod/%s\\n' kafka-a-100 kafka-b-200 kafka-controller-0 ;;
-    exec) echo "check $8"; [ "$7 $8" != "ok-to-stop $BLOCKED" ] ;;
-    delete) echo "delete $2" ;;
-    wait) [ "$2 $3" != "$UNREADY --for=condition=Ready" ] ;;
-  esac
-}
-"""
-STEPS = ["check 100", "delete pod/kafka-a-100", "check 200", "delete pod/kafka-b-200"]
-STEPS += ["check 0", "delete pod/kafka-controller-0"]
+def test_the_example_policy_names_the_racks_of_the_manifests() -> None:
+    policy = yaml.safe_load((FOLDER.parent / "autopilot" / "policy.yaml").read_text())
+    racks = {rule["site"] for rule in policy["degrade"]} | {r for rule in policy["leaders"] for r in rule["racks"]}
+    assert racks <= {pod_variables(name)["KAFKA_BROKER_RACK"] for name in named("StatefulSet")}
 
 
-@pytest.mark.parametrize(
-    ("trouble", "steps"), [({}, 6), ({"BLOCKED": "200"}, 3), ({"BLOCKED": "0"}, 5), ({"UNREADY": "pod/kafka-a-100"}, 2)]
-)
-def test_the_restart_loop_asks_before_each_pod_and_ends_at_a_failure(trouble: dict[str, str], steps: int) -> None:
-    [loop] = [block for block in code_blocks(PAGE.read_text(), "sh") if "kubectl delete" in block]
-    done = subprocess.run(["bash", "-c", KUBECTL + loop], env=os.environ | trouble, capture_output=True, text=True)
-    assert done.stdout.splitlines() == STEPS[:steps]
-    assert (done.returncode != 0) == bool(trouble)
-    assert "app.kubernetes.io/name=kafka" in done.stderr.split(",")
+def test_the_fields_that_kubernetes_cannot_change_are_those_of_4_3_1_3() -> None:
+    expected = {f"kafka-{z}": ({"zone": f"zone-{z}"}, "broker", "100Gi") for z in "abc"}
+    expected["kafka-controller"] = ({}, "controller", "10Gi")
+    for name, (zone, component, size) in expected.items():
+        spec = named("StatefulSet")[name]["spec"]
+        labels = {"app.kubernetes.io/name": "kafka", "app.kubernetes.io/component": component, **zone}
+        claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}}
+        assert spec["selector"] == {"matchLabels": labels}
+        assert spec["volumeClaimTemplates"] == [{"metadata": {"name": "data"}, "spec": claim}]
+        assert (spec["serviceName"], spec["podManagementPolicy"]) == (f"kafka-{component}s", "Parallel")
+
+
+def test_the_chart_has_the_version_of_the_distribution() -> None:
+    chart = yaml.safe_load((FOLDER / "chart" / "Chart.yaml").read_text())
+    assert chart["version"] == chart["appVersion"]
+    assert find("rackspan").version.endswith(f"-{chart['version']}")
+
+
+def test_the_page_describes_every_value() -> None:
+    values = yaml.safe_load((FOLDER / "chart" / "values.yaml").read_text())
+    described = {name.strip() for row in table_rows(PAGE.read_text(), "Value") for name in row[0].split(",")}
+    names = {".".join(map(str, path)) for path in keys(values)}
+    assert described <= names
+    groups = {name for name in names if any(other.startswith(f"{name}.") for other in names)}
+    assert [name for name in names - groups if not any(f"{name}.".startswith(f"{d}.") for d in described)] == []

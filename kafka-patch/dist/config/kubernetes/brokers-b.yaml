@@ -1,47 +1,57 @@
-# The brokers of one zone, which is their rack. To add a zone, copy this file and change the names and ordinals.start.
+# Generated from the defaults of the Helm chart in config/kubernetes/chart.
+# The brokers of one zone, which is their rack.
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: kafka-b, labels: {app.kubernetes.io/name: kafka}}
+metadata:
+  name: kafka-b
+  labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}
+  annotations: {rackspan.io/revision: "30cd68a658b6"}
 spec:
   serviceName: kafka-brokers
   replicas: 2
-  ordinals: {start: 200}  # pods kafka-b-200 and so on; the number is the node id
+  ordinals: {start: 200}  # the number in a pod's name is its node id
   podManagementPolicy: Parallel
-  updateStrategy: {type: OnDelete}  # rolling updates would restart a broker in every zone at once
-  selector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker, zone: zone-b}}
+  updateStrategy: {type: OnDelete}  # rolling updates would restart a broker in every zone at once, so the roller does it
+  selector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker, zone: "zone-b"}}
   template:
-    metadata: {labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker, zone: zone-b}}
+    metadata:
+      labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker, zone: "zone-b"}
+      annotations:
+        rackspan.io/settings: "3a47eb1c302b"  # changes with the ConfigMap kafka-node
     spec:
       automountServiceAccountToken: false
-      enableServiceLinks: false  # the service `kafka` would set KAFKA_PORT, which the image reads as a setting
       terminationGracePeriodSeconds: 420  # a broker waits up to 5 minutes for a controller, then flushes its logs
+      enableServiceLinks: false  # the service `kafka` would set KAFKA_PORT, which the image reads as a setting
       securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
       affinity:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
-            nodeSelectorTerms: [{matchExpressions: [{key: topology.kubernetes.io/zone, operator: In, values: [zone-b]}]}]
+            nodeSelectorTerms: [{matchExpressions: [{key: topology.kubernetes.io/zone, operator: In, values: ["zone-b"]}]}]
         podAntiAffinity:  # at most one per machine
           requiredDuringSchedulingIgnoredDuringExecution:
             - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}}}
       containers:
         - name: kafka
-          image: rackspan:4.3.1-4
+          image: "rackspan:4.3.1-4"
+          imagePullPolicy: IfNotPresent
           ports: [{name: kafka, containerPort: 9092}, {name: metrics, containerPort: 7071}]
-          envFrom: [{configMapRef: {name: kafka-node}}]
           env:
             - {name: CLUSTER_ID, valueFrom: {configMapKeyRef: {name: kafka-cluster-id, key: CLUSTER_ID}}}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: KAFKA_NODE_ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
             - {name: KAFKA_PROCESS_ROLES, value: broker}
-            - {name: KAFKA_BROKER_RACK, value: zone-b}
+            - {name: KAFKA_BROKER_RACK, value: "zone-b"}
             - {name: KAFKA_LISTENERS, value: "PLAINTEXT://:9092"}
             - {name: KAFKA_ADVERTISED_LISTENERS, value: "PLAINTEXT://$(POD_NAME).kafka-brokers.$(POD_NAMESPACE).svc:9092"}
             - {name: KAFKA_HEAP_OPTS, value: "-Xms1g -Xmx1g"}
-          resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 2Gi}}
+          envFrom:
+            - {configMapRef: {name: kafka-node}}
+          resources: {"limits":{"memory":"2Gi"},"requests":{"cpu":"500m","memory":"2Gi"}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           startupProbe: {exec: {command: [/opt/kafka/docker/healthcheck.sh]}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 180}  # allows 30 minutes for log recovery
-          readinessProbe: {exec: {command: [/opt/kafka/docker/healthcheck.sh]}, periodSeconds: 10, timeoutSeconds: 5}
+          # Ready means that the next pod can stop. The delay lets DNS caches forget this pod's previous address first.
+          readinessProbe: {exec: {command: [/opt/kafka/docker/readiness.sh]}, initialDelaySeconds: 45, periodSeconds: 10, timeoutSeconds: 10}
           livenessProbe: {tcpSocket: {port: kafka}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}  # only the port, so that a slow node is not killed
           volumeMounts:
             - {name: data, mountPath: /var/lib/kafka/data}

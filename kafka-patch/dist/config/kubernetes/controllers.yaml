@@ -1,7 +1,11 @@
-# Three controllers in three zones. RACKSPAN_CONTROLLERS in cluster.yaml lists them.
+# Generated from the defaults of the Helm chart in config/kubernetes/chart.
+# Each controller runs in a zone of its own. RACKSPAN_CONTROLLERS in the ConfigMap kafka-node lists them.
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: kafka-controller, labels: {app.kubernetes.io/name: kafka}}
+metadata:
+  name: kafka-controller
+  labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}
+  annotations: {rackspan.io/revision: "30cd68a658b6"}
 spec:
   serviceName: kafka-controllers
   replicas: 3
@@ -10,11 +14,14 @@ spec:
   updateStrategy: {type: OnDelete, rollingUpdate: null}  # null lets kubectl apply convert an existing set
   selector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}}
   template:
-    metadata: {labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}}
+    metadata:
+      labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}
+      annotations:
+        rackspan.io/settings: "3a47eb1c302b"  # changes with the ConfigMap kafka-node
     spec:
       automountServiceAccountToken: false
-      enableServiceLinks: false  # the service `kafka` would set KAFKA_PORT, which the image reads as a setting
       terminationGracePeriodSeconds: 120
+      enableServiceLinks: false  # the service `kafka` would set KAFKA_PORT, which the image reads as a setting
       securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
       affinity:
         podAntiAffinity:  # at most one per machine
@@ -24,9 +31,9 @@ spec:
         - {topologyKey: topology.kubernetes.io/zone, maxSkew: 1, minDomains: 3, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}}}
       containers:
         - name: kafka
-          image: rackspan:4.3.1-4
+          image: "rackspan:4.3.1-4"
+          imagePullPolicy: IfNotPresent
           ports: [{name: controller, containerPort: 9093}, {name: metrics, containerPort: 7071}]
-          envFrom: [{configMapRef: {name: kafka-node}}]
           env:
             - {name: CLUSTER_ID, valueFrom: {configMapKeyRef: {name: kafka-cluster-id, key: CLUSTER_ID}}}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -37,10 +44,13 @@ spec:
             - {name: KAFKA_LISTENERS, value: "CONTROLLER://:9093"}
             - {name: KAFKA_ADVERTISED_LISTENERS, value: "CONTROLLER://$(POD_NAME).kafka-controllers:9093"}
             - {name: KAFKA_HEAP_OPTS, value: "-Xms512m -Xmx512m"}
-          resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 1Gi}}
+          envFrom:
+            - {configMapRef: {name: kafka-node}}
+          resources: {"limits":{"memory":"1Gi"},"requests":{"cpu":"500m","memory":"1Gi"}}
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           startupProbe: {exec: {command: [/opt/kafka/docker/healthcheck.sh]}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 180}  # allows 30 minutes for log recovery
-          readinessProbe: {exec: {command: [/opt/kafka/docker/healthcheck.sh]}, periodSeconds: 10, timeoutSeconds: 5}
+          # Ready means that the next pod can stop. The delay lets DNS caches forget this pod's previous address first.
+          readinessProbe: {exec: {command: [/opt/kafka/docker/readiness.sh]}, initialDelaySeconds: 45, periodSeconds: 10, timeoutSeconds: 10}
           livenessProbe: {tcpSocket: {port: controller}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}  # only the port, so that a slow node is not killed
           volumeMounts:
             - {name: data, mountPath: /var/lib/kafka/data}

@@ -1,0 +1,67 @@
+# The defaults give three controllers and six brokers in three zones. docs/operations/kubernetes.md describes each value.
+image:
+  repository: rackspan
+  tag: ""  # the chart's version by default
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# Each zone is a rack, with the StatefulSet kafka-NAME. `zone` is the label topology.kubernetes.io/zone of its machines.
+# Its brokers have the node ids from firstId on. Only `brokers` can change later.
+zones:
+  - {name: a, zone: zone-a, firstId: 100, brokers: 2}
+  - {name: b, zone: zone-b, firstId: 200, brokers: 2}
+  - {name: c, zone: zone-c, firstId: 300, brokers: 2}
+# Set this for an upgrade that removes brokers or a zone, after you have moved their replicas.
+allowBrokerRemoval: false
+
+# The two minimums become cluster defaults at the first start. Later, change them with kafka-configs.sh and also here.
+minInsyncRacks: 2
+minInsyncReplicas: 2
+replicationFactor: 3  # of internal topics, and the default of other topics
+settings:  # more settings of all nodes, such as log.retention.hours: 24
+  # A lost pod's address never answers. With Kafka's 10 s, a broker can wait for a lost controller until it is fenced.
+  socket.connection.setup.timeout.ms: 1000
+  socket.connection.setup.timeout.max.ms: 2000
+settingsSecretName: ""  # a Secret with KAFKA_ variables, for settings that are secret
+
+brokers:
+  heap: 1g
+  resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 2Gi}}
+  storage: {size: 100Gi, className: ""}
+  nodeSelector: {}
+  tolerations: []
+
+controllers:
+  replicas: 3
+  zones: []  # where they may run, each in a zone of its own; any zone by default
+  heap: 512m
+  resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 1Gi}}
+  storage: {size: 10Gi, className: ""}
+  nodeSelector: {}
+  tolerations: []
+
+podAnnotations: {}  # of brokers and controllers; a change restarts them
+dnsCacheSeconds: 30  # how long the cluster's DNS caches a pod's address
+
+tls:
+  secretName: ""  # a Secret with tls.crt, tls.key (PKCS #8) and ca.crt
+  clientAuth: false  # require certificates of clients and nodes
+
+sasl:
+  secretName: ""  # a Secret with jaas.conf
+  superUsers: [admin]
+
+monitoring:
+  enabled: true  # the JMX exporter
+  podMonitor: {enabled: false, labels: {}}  # for the Prometheus Operator
+
+roller:
+  enabled: true
+  acceptTopics: []  # topics that may be unavailable while a broker restarts
+  resources: {requests: {cpu: 50m, memory: 256Mi}, limits: {memory: 512Mi}}
+
+autopilot:
+  enabled: false
+  policy: {}  # as in config/autopilot/policy.yaml
+  saslSecretName: ""  # a jaas.conf with a user of its own; sasl.secretName by default
+  resources: {requests: {cpu: 100m, memory: 512Mi}, limits: {memory: 512Mi}}

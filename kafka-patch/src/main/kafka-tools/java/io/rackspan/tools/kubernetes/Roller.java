@@ -1,0 +1,174 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.tools.kubernetes;
+
+import io.rackspan.tools.kubernetes.Pod.State;
+
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.utils.Time;
+
+import net.sourceforge.argparse4j.inf.ArgumentParserException;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Restarts the outdated pods of the Helm chart's StatefulSets one at a time. Kubernetes cannot do that itself, because
+ * it updates each zone's StatefulSet independently and ignores disruption budgets meanwhile.
+ *
+ * <p>A pod is evicted once all updated pods are ready and ok-to-stop agrees. The second condition covers pods whose
+ * readiness says too little: those of earlier releases, and those that fell behind after they became ready. The roller
+ * stores nothing, so it can be restarted at any time.
+ */
+public final class Roller {
+
+    static final String UP_TO_DATE = "All pods are up to date and ready.";
+    /** A restarted kubelet briefly reports running containers as not started, so that state counts only after this. */
+    static final long STALLED_MS = 60_000;
+    private static final long INTERVAL_MS = 5_000;
+    private static final Path READY_FILE = Path.of("/tmp/up-to-date");
+
+    interface Kubernetes {
+        Workload workload() throws IOException, InterruptedException;
+
+        boolean hasClusterId() throws IOException, InterruptedException;
+
+        void createClusterId(String id) throws IOException, InterruptedException;
+
+        /** Stops a pod, or throws if its disruption budget does not allow that. */
+        void evict(Pod pod) throws IOException, InterruptedException;
+
+        void delete(Pod pod) throws IOException, InterruptedException;
+    }
+
+    interface Kafka {
+        int activeController() throws IOException, InterruptedException;
+
+        boolean isOkToStop(int nodeId);
+    }
+
+    private final Kubernetes kubernetes;
+    private final Kafka kafka;
+    private final String revision;
+    private final Time time;
+    private Map<String, Long> idleSinceMs = new HashMap<>();
+
+    Roller(Kubernetes kubernetes, Kafka kafka, String revision, Time time) {
+        this.kubernetes = kubernetes;
+        this.kafka = kafka;
+        this.revision = revision;
+        this.time = time;
+    }
+
+    /** The arguments are options of kafka-racks.sh ok-to-stop. */
+    public static void main(String[] args)
+            throws ArgumentParserException, GeneralSecurityException, IOException, InterruptedException {
+        Files.deleteIfExists(READY_FILE);
+        Roller roller = new Roller(
+            new KubernetesApi(variable("KUBERNETES_SERVICE_HOST"), variable("KUBERNETES_SERVICE_PORT")),
+            new KafkaQueries(List.of(args)), variable("RACKSPAN_REVISION"), Time.SYSTEM);
+        String reported = "";
+        while (true) {
+            String status = roller.step();
+            if (!status.equals(reported)) {
+                System.out.println(Instant.now().truncatedTo(ChronoUnit.SECONDS) + " " + status);
+                if (status.equals(UP_TO_DATE)) {
+                    Files.writeString(READY_FILE, "");
+                } else {
+                    Files.deleteIfExists(READY_FILE);
+                }
+                reported = status;
+            }
+            Thread.sleep(INTERVAL_MS);
+        }
+    }
+
+    private static String variable(String name) {
+        String value = System.getenv(name);
+        if (value == null || value.isEmpty()) {
+            System.err.println(name + " is not set. Run the roller in the pod that the Helm chart defines.");
+            System.exit(2);
+        }
+        return value;
+    }
+
+    /** Does the next thing that is safe, if any. Returns what it did or what it waits for. */
+    String step() throws InterruptedException {
+        try {
+            Workload workload = kubernetes.workload();
+            List<Pod> stalled = stalled(workload.pods());
+            List<String> others = workload.revisions().keySet().stream()
+                .filter(set -> !workload.revisions().get(set).equals(revision)).toList();
+            if (workload.revisions().isEmpty() || !others.isEmpty()) {
+                return "Waiting for the StatefulSets " + others + " to be applied with revision " + revision + ".";
+            }
+            if (!kubernetes.hasClusterId()) {
+                return createClusterId(workload.pods());
+            }
+            // This repairs a failed change. The budgets count these pods as down and would forbid their eviction.
+            for (Pod pod : stalled) {
+                kubernetes.delete(pod);
+            }
+            return stalled.isEmpty() ? restartNext(workload.pods())
+                : "Deleted " + names(stalled, pod -> true) + ", which were outdated and served nothing.";
+        } catch (IOException e) {
+            idleSinceMs.clear();
+            return "Trying again. " + (e.getMessage() == null ? e : e.getMessage());
+        }
+    }
+
+    private String createClusterId(List<Pod> pods) throws IOException, InterruptedException {
+        if (pods.stream().anyMatch(Pod::hasStarted)) {
+            return "The ConfigMap kafka-cluster-id is missing, so a restarted pod could not start. "
+                + "Create it again with the CLUSTER_ID of a running pod.";
+        }
+        String id = Uuid.randomUuid().toString();
+        kubernetes.createClusterId(id);
+        return "Created the cluster id " + id + ".";
+    }
+
+    /** The outdated pods that have served nothing for a while. Controllers serve nothing while no broker runs. */
+    private List<Pod> stalled(List<Pod> pods) {
+        long nowMs = time.hiResClockMs();
+        boolean hasBrokers = pods.stream().anyMatch(pod -> !pod.isController() && pod.hasStarted());
+        List<Pod> idle = pods.stream().filter(Pod::outdated)
+            .filter(pod -> !pod.hasStarted() || !hasBrokers && pod.state() != State.READY).toList();
+        Map<String, Long> before = idleSinceMs;
+        idleSinceMs = idle.stream().collect(Collectors.toMap(Pod::uid, pod -> before.getOrDefault(pod.uid(), nowMs)));
+        return idle.stream().filter(pod -> nowMs - idleSinceMs.get(pod.uid()) >= STALLED_MS).toList();
+    }
+
+    private String restartNext(List<Pod> pods) throws IOException, InterruptedException {
+        String awaited = names(pods, pod -> !pod.hasStarted() || !pod.outdated() && pod.state() != State.READY);
+        if (!awaited.isEmpty()) {
+            return "Waiting for " + awaited + ".";
+        }
+        List<Pod> outdated = pods.stream().filter(Pod::outdated).toList();
+        if (outdated.isEmpty()) {
+            return UP_TO_DATE;
+        }
+        // An unready pod uses up its budget, so it has to be first. Controllers precede brokers, the active one last.
+        int active = outdated.stream().anyMatch(Pod::isController) ? kafka.activeController() : -1;
+        Pod next = outdated.stream().min(Comparator.comparing((Pod pod) -> pod.state() == State.READY)
+            .thenComparing(pod -> !pod.isController()).thenComparing(pod -> pod.nodeId() == active)
+            .thenComparing(Pod::nodeId)).orElseThrow();
+        if (!kafka.isOkToStop(next.nodeId())) {
+            return "Waiting until it is OK to stop " + next.name() + ".";
+        }
+        kubernetes.evict(next);
+        return "Evicted " + next.name() + ". Outdated pods left: " + (outdated.size() - 1) + ".";
+    }
+
+    private static String names(List<Pod> pods, Predicate<Pod> filter) {
+        return pods.stream().filter(filter).map(Pod::name).collect(Collectors.joining(", "));
+    }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.tools.kubernetes;
+
+import io.rackspan.tools.kubernetes.Pod.State;
+
+import com.fasterxml.jackson.databind.JsonNode;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The StatefulSets of a cluster, and the pods that they have or should have.
+ *
+ * @param revisions the chart's revision of each StatefulSet by name; empty until Kubernetes has processed its change
+ */
+record Workload(Map<String, String> revisions, List<Pod> pods) {
+
+    /** Reads the lists that the Kubernetes API returns. */
+    static Workload of(JsonNode statefulSets, JsonNode podList) {
+        Map<String, JsonNode> existing = new HashMap<>();
+        podList.path("items").forEach(pod -> existing.put(pod.at("/metadata/name").asText(), pod));
+        Map<String, String> revisions = new TreeMap<>();
+        List<Pod> pods = new ArrayList<>();
+        for (JsonNode set : statefulSets.path("items")) {
+            String name = set.at("/metadata/name").asText();
+            JsonNode metadata = set.path("metadata");
+            boolean isObserved = set.at("/status/observedGeneration").asLong() >= metadata.path("generation").asLong();
+            revisions.put(name, isObserved ? metadata.path("annotations").path("rackspan.io/revision").asText() : "");
+            int first = set.at("/spec/ordinals/start").asInt();
+            for (int id = first; id < first + set.at("/spec/replicas").asInt(); id++) {
+                pods.add(pod(set, name + "-" + id, id, existing.remove(name + "-" + id)));
+            }
+        }
+        // A pod that was scaled away counts until it is gone, because its replicas are about to leave their ISRs.
+        existing.forEach((name, pod) -> {
+            if ("StatefulSet".equals(pod.at("/metadata/ownerReferences/0/kind").asText())) {
+                pods.add(new Pod(name, "", -1, false, false, State.ABSENT));
+            }
+        });
+        return new Workload(revisions, pods);
+    }
+
+    private static Pod pod(JsonNode set, String name, int id, JsonNode pod) {
+        boolean isController = set.at("/spec/selector/matchLabels").path("app.kubernetes.io/component").asText()
+            .equals("controller");
+        if (pod == null || pod.path("metadata").hasNonNull("deletionTimestamp")) {
+            return new Pod(name, "", id, isController, false, State.ABSENT);
+        }
+        JsonNode revision = pod.at("/metadata/labels/controller-revision-hash");
+        boolean outdated = !revision.equals(set.at("/status/updateRevision"));
+        return new Pod(name, pod.at("/metadata/uid").asText(), id, isController, outdated, state(pod.path("status")));
+    }
+
+    private static State state(JsonNode status) {
+        if (find(status.path("conditions"), "type", "Ready").path("status").asText().equals("True")) {
+            return State.READY;
+        }
+        return find(status.path("containerStatuses"), "name", "kafka").path("started").asBoolean() ? State.UNREADY
+            : State.STARTING;
+    }
+
+    private static JsonNode find(JsonNode array, String field, String value) {
+        for (JsonNode element : array) {
+            if (element.path(field).asText().equals(value)) {
+                return element;
+            }
+        }
+        return array.path(field); // a missing node
+    }
+}
