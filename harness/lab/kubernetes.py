@@ -102,7 +102,7 @@ class KubernetesLab:
 
     def volume_of(self, claim: str) -> Path:
         """The folder of this machine that holds the volume of a bound claim. Raises RackspanError."""
-        name = self.get("persistentvolumeclaim", claim)["spec"]["volumeName"]
+        name: str = self.get("persistentvolumeclaim", claim)["spec"]["volumeName"]
         return next(node.disk / name for node in self.nodes if (node.disk / name).is_dir())
 
     def wait_for_nodes(self, down: Sequence[Node] = ()) -> None:

@@ -185,6 +185,7 @@ def _long_stages(folder: Path) -> list[ListedStage]:
         pytest_stage("installed wheel", (*KAFKA, *CODE), reports, _INSTALLATION, *slow),
     ]
     for name, program, covers in (
+        ("Kubernetes", "system_tests.labs.kubernetes_stage", (*KAFKA, *CODE)),
         ("ordinary user", ORDINARY_USER, (*KAFKA, *CODE)),
         ("empty machine", EMPTY_MACHINE, ("rackspan", "requirements.lock")),
     ):

@@ -30,12 +30,17 @@ def needs_release(commit: str) -> Callable[[Test], Test]:
     """
 
     def mark(test: Test) -> Test:
-        if _cache(commit).is_dir() or _is_in_history(commit):
+        if has_release(commit):
             return test
         skipped: Test = ignore(parametrize(skipped=f"commit_{commit}_is_not_in_the_git_history")(test))
         return skipped
 
     return mark
+
+
+def has_release(commit: str) -> bool:
+    """True if the release is cached or can be built."""
+    return _cache(commit).is_dir() or _is_in_history(commit)
 
 
 def release(commit: str) -> Distribution:

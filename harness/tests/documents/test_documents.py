@@ -60,6 +60,9 @@ ELSEWHERE = {
     "./rackspan report --into docs/results/counts/performance/report.md": "test_report_command.py",
     "./rackspan test system_tests/third_party_clients": "acks system tests",
     "./rackspan test system_tests/suites/smoke.yml": "system tests and main job; test_ducktape_support.py",
+    ".venv/bin/python -m harness.lab.manifests": "test_chart.py compares its result with the files",
+    ".venv/bin/python -m system_tests.labs.kubernetes_lab up": "Kubernetes, which starts the same lab",
+    ".venv/bin/python -m system_tests.labs.kubernetes_stage --attach install zone": "Kubernetes, with all phases",
 }
 
 # The pages show the experiments at the length of their figures. These options, which override those of the page,

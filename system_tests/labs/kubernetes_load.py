@@ -1,0 +1,153 @@
+"""Load on a cluster of the Kubernetes lab, recorded as a run folder and judged by the checker."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+import pyarrow as pa
+
+from harness.admin.topics import Topics
+from harness.benchmark.load_clients import LoadClients, load_clients
+from harness.common.progress import Progress
+from harness.common.wait import Pending, wait_for
+from harness.load.client import LoadClient
+from harness.load.resident import resident_client
+from harness.recording.log_files import METADATA, batches
+from harness.recording.metadata_timeline import timeline
+from harness.recording.observer import Observer
+from harness.recording.readback import read_back
+from harness.recording.replica_logs import rows_of
+from harness.run_folder.run_folder import RunFolder, arrow_schema
+from harness.soak.checker_process import CheckerProcess
+from harness.soak.cycle import commits, cycle_producers, moves_on
+from system_tests.labs.kubernetes_cluster import BROKERS, CONTROLLERS, Cluster, expect
+
+RATE = 10  # records per second of each producer
+LEVEL = 3
+RACKS = 2  # the default of the chart and the manifests; topics here do not set it
+_ASSIGNMENT = ((100, 200, 300), (200, 300, 100), (300, 100, 200))
+_PATIENT = ("patient", "quorum")
+
+Assignment = Sequence[Sequence[int]]
+
+
+@dataclass
+class Load:
+    """The producers of a run by name, and the replicas of its topics."""
+
+    cluster: Cluster
+    run: RunFolder
+    clients: LoadClients
+    producers: dict[str, LoadClient] = field(default_factory=dict)
+    topics: dict[str, Assignment] = field(default_factory=dict)
+
+    def create_topic(self, topic: str, assignment: Assignment, **settings: object) -> None:
+        """Creates a topic that the checker will judge."""
+        topics = Topics(self.cluster.bootstrap)
+        topics.create(topic, assignment, **settings)
+        topics.wait_served(topic, len(assignment), 300)
+        self.topics[topic] = assignment
+
+    def start(self, topic: str, names: Mapping[str, str]) -> None:
+        """Starts producers of the soak, each under a new name."""
+        for produce in cycle_producers(self.cluster.bootstrap, topic, RATE, LEVEL):
+            if name := names.get(produce.producer):
+                requested = replace(produce, producer=name, ready_seconds=55)
+                self.producers[name] = self.clients.start(requested, self.cluster)
+                self.producers[name].resume(60)
+
+    def wait_for_writes(self) -> None:
+        """Waits for new acknowledgements with both kinds of acks, and for new commits. Raises WaitTimeout."""
+        for name in _PATIENT:
+            moves_on(self.producers[name], self.producers[name].totals(60)["acked"], 5 * RATE)
+        commits(*self.producers.values())
+
+    def rejected(self, producer: str) -> int:
+        """How many records of a producer were rejected for too few racks or replicas."""
+        errors = self.producers[producer].totals(60)["errors"]
+        return sum(count for error, count in errors.items() if error.startswith("NOT_ENOUGH"))
+
+
+@contextmanager
+def judged_load(cluster: Cluster, name: str, out: Path, progress: Progress, *, planned: bool) -> Iterator[Load]:
+    """Writes to a new topic during the block, and then has the checker judge all replicas. Raises RackspanError.
+
+    `planned` work must also reject no write, and keep enough racks in sync throughout.
+    """
+    libs, topics = cluster.distribution.home / "libs", Topics(cluster.bootstrap)
+    with RunFolder.create(out / "runs", name) as run, resident_client(run.logs / "client", libs) as resident:
+        topic = run.path.name
+        with load_clients(run, resident) as clients:
+            load = Load(cluster, run, clients)
+            load.create_topic(topic, _ASSIGNMENT)
+            with Observer(run, topic, len(_ASSIGNMENT), lambda: cluster.bootstrap):
+                with progress.step("load started"):
+                    load.start(topic, {each: each for each in (*_PATIENT, "no-retry", "transactional")})
+                    load.wait_for_writes()
+                yield load
+                with progress.step("writes afterwards"):
+                    load.wait_for_writes()
+                    rejected = load.rejected("no-retry")
+                    summaries = dict(zip(load.producers, clients.stop(), strict=True))
+        with progress.step("replicas and metadata log read"):
+            for each, assignment in load.topics.items():
+                _read_replicas(cluster, run, each, assignment)
+            read_back(cluster.bootstrap, topic, run, 300, committed=True)
+            states = _read_timeline(cluster, run, set(load.topics))
+    with progress.step("checked"), CheckerProcess(out / name) as checker:
+        verdict = checker.verdict(run.path)
+    expect(verdict["verdict"] == "ok", f"the verdict ok for {run.path}", verdict)
+    expect({state["min_racks"] for state in states} == {RACKS}, f"min.insync.racks={RACKS} by default", states[-1])
+    errors = {producer: summary["errors"] for producer, summary in summaries.items() if summary["errors"]}
+    progress.note(f"{name}: {verdict['totals']['acknowledged']} acknowledged, none lost; errors: {errors or 'none'}")
+    if planned:
+        # A producer that never retries still fails when a leader moves.
+        expect(not rejected and errors.keys() <= {"no-retry"}, "no rejected write", errors)
+        narrow = [state for state in states if state["isr_racks"] < RACKS]
+        expect(not narrow, f"{RACKS} racks in sync throughout", narrow[:3])
+    for each in load.topics:
+        topics.delete(each)
+
+
+def _read_replicas(cluster: Cluster, run: RunFolder, topic: str, assignment: Assignment) -> None:
+    log_dirs = {broker: cluster.log_dir(pod) for broker, pod in BROKERS.items()}
+
+    def segments(partition: int, broker: int) -> list[bytes]:
+        return [file.read_bytes() for file in sorted((log_dirs[broker] / f"{topic}-{partition}").glob("*.log"))]
+
+    def end(partition: int, broker: int) -> int:
+        return max((batch.last + 1 for data in segments(partition, broker) for batch in batches(data)), default=-1)
+
+    def alike() -> bool | Pending:
+        ends = [{end(partition, broker) for broker in brokers} for partition, brokers in enumerate(assignment)]
+        return all(len(found) == 1 for found in ends) or Pending(f"end offsets by partition: {ends}")
+
+    wait_for(f"the replicas of {topic} to reach the same end offset", alike, 300, every=1)
+    for partition, brokers in enumerate(assignment):
+        for broker in brokers:
+            place = {"topic": topic, "partition": partition, "node": BROKERS[broker], "broker": broker}
+            rows = [place | row for data in segments(partition, broker) for row in rows_of(data)]
+            run.add_replicas(pa.Table.from_pylist(rows, arrow_schema("replicas")), f"{topic}-{partition}-{broker}")
+            run.event("note", "replica", "point", place | {"end_offset": end(partition, broker)})
+
+
+def _read_timeline(cluster: Cluster, run: RunFolder, topics: set[str]) -> list[dict[str, Any]]:
+    """Files the states of the topics' partitions from the longest metadata log, and returns them."""
+    logs = {pod: sorted((cluster.log_dir(pod) / METADATA).glob("*.log")) for pod in CONTROLLERS.values()}
+    pod = max(logs, key=lambda name: sum(file.stat().st_size for file in logs[name]))
+    files = ",".join(file.name for file in logs[pod])
+    command = [cluster.distribution.script("kafka-dump-log.sh"), "--cluster-metadata-decoder", "--files", files]
+    variables = {"LOG_DIR": str(run.logs.absolute()), "KAFKA_JVM_PERFORMANCE_OPTS": "-XX:TieredStopAtLevel=1"}
+    done = subprocess.run(command, cwd=logs[pod][0].parent, env=os.environ | variables, capture_output=True, text=True)
+    expect(done.returncode == 0, f"a readable metadata log on {pod}", done.stderr[-1000:])
+    states, _, level, recreated = timeline(done.stdout, topics)
+    run.add_partitions(pa.Table.from_pylist(states, arrow_schema("partitions")), pod)
+    note = {"node": pod, "complete": int(logs[pod][0].stem) == 0, "level": level, "recreated": recreated}
+    run.event("note", "partitions-read", "point", note)
+    return states

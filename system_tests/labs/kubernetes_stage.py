@@ -1,0 +1,125 @@
+"""The Kubernetes stage: installations, an upgrade and failures on real Kubernetes, judged by the checker.
+
+python -m system_tests.labs.kubernetes_stage [--results FOLDER] [--attach] [PHASE...]
+"""
+
+from __future__ import annotations
+
+import argparse
+import shutil
+import signal
+import subprocess
+import sys
+from collections.abc import Callable, Sequence
+from pathlib import Path
+
+from harness.common.errors import Exit, RackspanError
+from harness.common.paths import project_root
+from harness.common.process_tree import end_with_parent
+from harness.common.progress import Progress
+from harness.common.subprocesses import run
+from harness.distribution.locate import find
+from harness.lab.helm import install_helm
+from harness.lab.kubernetes import KubernetesLab
+from harness.lab.sandbox import Sandbox
+from system_tests.labs import kubernetes_phases as phases
+from system_tests.labs.kubernetes_cluster import Cluster
+from system_tests.labs.kubernetes_lab import FOLDER
+from system_tests.labs.kubernetes_security import secure
+from system_tests.labs.stage import run_stage
+from system_tests.lib.releases import THIRD, has_release, release
+
+_CHART_TESTS = "harness/tests/distribution/test_chart.py"
+# The namespace and the function of each phase. A phase needs the first one of its namespace.
+PHASES: dict[str, tuple[str, Callable[[Cluster, Path, Progress], None]]] = {
+    "release": ("manifests", phases.install_release),
+    "upgrade": ("manifests", phases.upgrade),
+    "adopt": ("manifests", phases.adopt),
+    "install": ("chart", phases.install),
+    "drain": ("chart", phases.drain),
+    "zone": ("chart", phases.lose_zone),
+    "volumes": ("chart", phases.lose_volumes),
+    "rollback": ("chart", phases.roll_back),
+    "secure": ("chart", secure),
+}
+
+
+def main() -> int:
+    """Returns the exit code."""
+    parser = argparse.ArgumentParser(prog="python -m system_tests.labs.kubernetes_stage")
+    parser.add_argument("phases", metavar="PHASE", nargs="*", help=f"default: {' '.join(PHASES)}")
+    parser.add_argument("--results", type=Path, default=project_root() / "results" / "kubernetes")
+    parser.add_argument("--attach", action="store_true", help="use the lab of `kubernetes_lab up`, and leave it up")
+    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
+    options = parser.parse_args()
+    if unknown := [name for name in options.phases if name not in PHASES]:
+        parser.error(f"no phase {', '.join(unknown)}; choose from {', '.join(PHASES)}")
+    names, results = options.phases or list(PHASES), options.results.resolve()
+    if options.inside:
+        return run_stage(lambda progress: _run_phases(names, results, progress))
+
+    def work(progress: Progress) -> None:
+        if not (options.phases or options.attach):
+            if not shutil.which("micromamba"):
+                progress.note("skipped: Kubernetes and Helm come from conda-forge, and micromamba is not on PATH")
+                return
+            _test_chart(progress)
+        _run_in_lab(names, results, options.attach, progress)
+
+    return run_stage(work)
+
+
+def _test_chart(progress: Progress) -> None:
+    """Runs the chart's tests, which other stages skip on a machine without Helm."""
+    install_helm(progress)
+    with progress.step("tests of the chart") as update:
+        done = run([sys.executable, "-m", "pytest", "-q", _CHART_TESTS], update)
+        if done.code:
+            raise RackspanError("the tests of the chart failed", observed=done.printed, do=f"run {_CHART_TESTS}")
+
+
+def _run_in_lab(names: Sequence[str], results: Path, attach: bool, progress: Progress) -> None:
+    if not has_release(THIRD):
+        progress.note(f"skipped: the upgrade, because commit {THIRD} is not in the git history")
+        names = [name for name in names if PHASES[name][0] != "manifests"]
+    if "release" in names:
+        with progress.step("release 4.3.1-3"):
+            release(THIRD)  # The lab has no route to a registry.
+    if names and attach:
+        _enter(Sandbox(FOLDER), names, results)
+    elif names:
+        with KubernetesLab.running(FOLDER, progress) as lab:
+            with progress.step("image imported"):
+                lab.import_distribution(find("rackspan"))
+            _enter(lab.box, names, results)
+
+
+def _enter(box: Sandbox, names: Sequence[str], results: Path) -> None:
+    """Runs the phases in a process that has the lab's network, because their clients must reach the pods."""
+    command = [sys.executable, "-m", __spec__.name, "--inside", f"--results={results}", *names]
+    code = subprocess.call(
+        box.in_network(command), cwd=project_root(), preexec_fn=lambda: end_with_parent(signal.SIGKILL)
+    )
+    if code:
+        raise RackspanError(
+            "the Kubernetes stage failed",
+            observed=f"exit code {code}",
+            do=f"read the error above, and the logs in {results} and {FOLDER}",
+            code=Exit(code) if code in tuple(Exit) else Exit.FAILED,
+        )
+
+
+def _run_phases(names: Sequence[str], results: Path, progress: Progress) -> None:
+    for name in names:
+        namespace, phase = PHASES[name]
+        cluster = Cluster(KubernetesLab(Sandbox(FOLDER), namespace), find("rackspan"))
+        try:
+            with progress.step(f"phase {name}"):
+                phase(cluster, results, progress)
+        except Exception:
+            cluster.save_logs(results / f"{name}-logs")
+            raise
+
+
+if __name__ == "__main__":
+    sys.exit(main())
