@@ -16,18 +16,13 @@ from harness.common.wait import Pending, wait_for
 from harness.distribution.locate import Distribution
 from harness.lab.helm import CHART
 from harness.lab.kubernetes import KubernetesLab, Object, is_ready
+from system_tests.labs.stage import expect
 
 BROKERS = {100: "kafka-a-100", 200: "kafka-b-200", 300: "kafka-c-300"}
 CONTROLLERS = {number: f"kafka-controller-{number}" for number in range(3)}
 SLOW = 1800  # seconds for a start or a rolling restart on a busy machine
 WAIT = ("--wait", f"--timeout={SLOW}s")  # options of Helm
 ZONES = [zone | {"brokers": 1} for zone in yaml.safe_load((CHART / "values.yaml").read_text())["zones"]]
-
-
-def expect(holds: object, what: str, observed: object) -> None:
-    """Raises RackspanError unless the first argument is true."""
-    if not holds:
-        raise RackspanError(f"expected {what}", observed=str(observed), do="read the logs of the pods in the results")
 
 
 def expect_failure(text: str, action: Callable[[], object]) -> None:
@@ -51,6 +46,16 @@ class Cluster:
     def bootstrap(self) -> str:
         """The address of the Service."""
         return f"kafka.{self.lab.namespace}.svc:9092"
+
+    @property
+    def brokers(self) -> Mapping[int, str]:
+        """The pod of each broker."""
+        return BROKERS
+
+    @property
+    def controllers(self) -> Mapping[int, str]:
+        """The pod of each controller."""
+        return CONTROLLERS
 
     def create_namespace(self) -> None:
         """Creates the namespace, which admits only pods of the `restricted` Pod Security Standard."""

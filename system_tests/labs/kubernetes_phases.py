@@ -11,6 +11,7 @@ from harness.common.progress import Progress
 from harness.common.wait import wait_for
 from harness.lab.helm import CONFIG
 from harness.lab.kubernetes import Object
+from system_tests.labs.judged_load import judged_load
 from system_tests.labs.kubernetes_cluster import (
     BROKERS,
     CONTROLLERS,
@@ -18,10 +19,9 @@ from system_tests.labs.kubernetes_cluster import (
     WAIT,
     ZONES,
     Cluster,
-    expect,
     expect_failure,
 )
-from system_tests.labs.kubernetes_load import judged_load
+from system_tests.labs.stage import expect
 from system_tests.lib.releases import THIRD, release
 
 _CLUSTER_ID = "u1f0mCSBTk6UBl3gqAEYdg"

@@ -7,15 +7,12 @@ from __future__ import annotations
 
 import argparse
 import shutil
-import signal
-import subprocess
 import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from harness.common.errors import Exit, RackspanError
+from harness.common.errors import RackspanError
 from harness.common.paths import project_root
-from harness.common.process_tree import end_with_parent
 from harness.common.progress import Progress
 from harness.common.subprocesses import run
 from harness.distribution.locate import find
@@ -26,7 +23,7 @@ from system_tests.labs import kubernetes_phases as phases
 from system_tests.labs.kubernetes_cluster import Cluster
 from system_tests.labs.kubernetes_lab import FOLDER
 from system_tests.labs.kubernetes_security import secure
-from system_tests.labs.stage import run_stage
+from system_tests.labs.stage import run_child, run_stage
 from system_tests.lib.releases import THIRD, has_release, release
 
 _CHART_TESTS = "harness/tests/distribution/test_chart.py"
@@ -97,16 +94,8 @@ def _run_in_lab(names: Sequence[str], results: Path, attach: bool, progress: Pro
 def _enter(box: Sandbox, names: Sequence[str], results: Path) -> None:
     """Runs the phases in a process that has the lab's network, because their clients must reach the pods."""
     command = [sys.executable, "-m", __spec__.name, "--inside", f"--results={results}", *names]
-    code = subprocess.call(
-        box.in_network(command), cwd=project_root(), preexec_fn=lambda: end_with_parent(signal.SIGKILL)
-    )
-    if code:
-        raise RackspanError(
-            "the Kubernetes stage failed",
-            observed=f"exit code {code}",
-            do=f"read the error above, and the logs in {results} and {FOLDER}",
-            code=Exit(code) if code in tuple(Exit) else Exit.FAILED,
-        )
+    advice = f"read the error above, and the logs in {results} and {FOLDER}"
+    run_child(box.in_network(command), "the Kubernetes stage", advice)
 
 
 def _run_phases(names: Sequence[str], results: Path, progress: Progress) -> None:

@@ -2,15 +2,31 @@
 
 from __future__ import annotations
 
+import signal
+import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from harness.cli.output import ConsoleProgress, announce_end
 from harness.cli.system_packages import BUILD, LAB, install
 from harness.common.errors import Exit, RackspanError
-from harness.common.process_tree import end_on_signals
+from harness.common.paths import project_root
+from harness.common.process_tree import end_on_signals, end_with_parent
 from harness.common.progress import Progress
 from harness.lab.sandbox import obstacle
+
+
+def expect(holds: object, what: str, observed: object) -> None:
+    """Raises RackspanError unless the first argument is true."""
+    if not holds:
+        raise RackspanError(f"expected {what}", observed=str(observed), do="read the logs of the nodes in the results")
+
+
+def run_child(command: Sequence[str], what: str, do: str) -> None:
+    """Runs a part of a stage in a process that ends with this one. Raises RackspanError with its exit code."""
+    if code := subprocess.call(command, cwd=project_root(), preexec_fn=lambda: end_with_parent(signal.SIGKILL)):
+        known = Exit(code) if code in tuple(Exit) else Exit.FAILED
+        raise RackspanError(f"{what} failed", observed=f"exit code {code}", do=do, code=known)
 
 
 def run_stage(work: Callable[[Progress], None]) -> int:

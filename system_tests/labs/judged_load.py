@@ -1,4 +1,4 @@
-"""Load on a cluster of the Kubernetes lab, recorded as a run folder and judged by the checker."""
+"""Load on a cluster of a lab, recorded as a run folder and judged by the checker."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any
+from typing import Any, Protocol
 
 import pyarrow as pa
 
 from harness.admin.topics import Topics
-from harness.benchmark.load_clients import LoadClients, load_clients
+from harness.benchmark.load_clients import ClientTarget, LoadClients, load_clients
 from harness.common.progress import Progress
 from harness.common.wait import Pending, wait_for
 from harness.load.client import LoadClient
@@ -26,15 +26,33 @@ from harness.recording.replica_logs import rows_of
 from harness.run_folder.run_folder import RunFolder, arrow_schema
 from harness.soak.checker_process import CheckerProcess
 from harness.soak.cycle import commits, cycle_producers, moves_on
-from system_tests.labs.kubernetes_cluster import BROKERS, CONTROLLERS, Cluster, expect
+from system_tests.labs.stage import expect
 
 RATE = 10  # records per second of each producer
 LEVEL = 3
-RACKS = 2  # the default of the chart and the manifests; topics here do not set it
-_ASSIGNMENT = ((100, 200, 300), (200, 300, 100), (300, 100, 200))
+RACKS = 2  # the cluster default of every installation; topics here do not set it
 _PATIENT = ("patient", "quorum")
 
 Assignment = Sequence[Sequence[int]]
+
+
+class Cluster(ClientTarget, Protocol):
+    """A cluster with one broker in each rack, whose disks this machine can read."""
+
+    @property
+    def bootstrap(self) -> str:
+        """The bootstrap servers."""
+
+    @property
+    def brokers(self) -> Mapping[int, str]:
+        """The name of each broker by id."""
+
+    @property
+    def controllers(self) -> Mapping[int, str]:
+        """The name of each controller by id."""
+
+    def log_dir(self, node: str, /) -> Path:
+        """The log directory of the node with this name."""
 
 
 @dataclass
@@ -85,8 +103,9 @@ def judged_load(cluster: Cluster, name: str, out: Path, progress: Progress, *, p
         topic = run.path.name
         with load_clients(run, resident) as clients:
             load = Load(cluster, run, clients)
-            load.create_topic(topic, _ASSIGNMENT)
-            with Observer(run, topic, len(_ASSIGNMENT), lambda: cluster.bootstrap):
+            brokers = sorted(cluster.brokers)
+            load.create_topic(topic, [brokers[first:] + brokers[:first] for first in range(len(brokers))])
+            with Observer(run, topic, len(brokers), lambda: cluster.bootstrap):
                 with progress.step("load started"):
                     load.start(topic, {each: each for each in (*_PATIENT, "no-retry", "transactional")})
                     load.wait_for_writes()
@@ -116,7 +135,7 @@ def judged_load(cluster: Cluster, name: str, out: Path, progress: Progress, *, p
 
 
 def _read_replicas(cluster: Cluster, run: RunFolder, topic: str, assignment: Assignment) -> None:
-    log_dirs = {broker: cluster.log_dir(pod) for broker, pod in BROKERS.items()}
+    log_dirs = {broker: cluster.log_dir(pod) for broker, pod in cluster.brokers.items()}
 
     def segments(partition: int, broker: int) -> list[bytes]:
         return [file.read_bytes() for file in sorted((log_dirs[broker] / f"{topic}-{partition}").glob("*.log"))]
@@ -131,7 +150,7 @@ def _read_replicas(cluster: Cluster, run: RunFolder, topic: str, assignment: Ass
     wait_for(f"the replicas of {topic} to reach the same end offset", alike, 300, every=1)
     for partition, brokers in enumerate(assignment):
         for broker in brokers:
-            place = {"topic": topic, "partition": partition, "node": BROKERS[broker], "broker": broker}
+            place = {"topic": topic, "partition": partition, "node": cluster.brokers[broker], "broker": broker}
             rows = [place | row for data in segments(partition, broker) for row in rows_of(data)]
             run.add_replicas(pa.Table.from_pylist(rows, arrow_schema("replicas")), f"{topic}-{partition}-{broker}")
             run.event("note", "replica", "point", place | {"end_offset": end(partition, broker)})
@@ -139,7 +158,7 @@ def _read_replicas(cluster: Cluster, run: RunFolder, topic: str, assignment: Ass
 
 def _read_timeline(cluster: Cluster, run: RunFolder, topics: set[str]) -> list[dict[str, Any]]:
     """Files the states of the topics' partitions from the longest metadata log, and returns them."""
-    logs = {pod: sorted((cluster.log_dir(pod) / METADATA).glob("*.log")) for pod in CONTROLLERS.values()}
+    logs = {pod: sorted((cluster.log_dir(pod) / METADATA).glob("*.log")) for pod in cluster.controllers.values()}
     pod = max(logs, key=lambda name: sum(file.stat().st_size for file in logs[name]))
     files = ",".join(file.name for file in logs[pod])
     command = [cluster.distribution.script("kafka-dump-log.sh"), "--cluster-metadata-decoder", "--files", files]
