@@ -97,6 +97,19 @@ final class BrokerCatchUpTest {
     }
 
     @Test
+    void brokerThatIsFencedMeanwhileStartsOver() {
+        Uuid first = create("first", 1, 2, 3);
+        Uuid second = create("second", 1, 2);
+        assertEquals(BEHIND + "second-0", obstacle());
+        apply(change(first).setIsr(List.of(1, 2)));
+        register(EPOCH, true);
+        assertEquals("the broker is fenced", obstacle());
+        register(EPOCH, false);
+        apply(change(second).setIsr(List.of(1, 2, 3)));
+        assertEquals(BEHIND + "first-0", obstacle());
+    }
+
+    @Test
     void leaderlessPartitionDelaysOnlyForAnElection() {
         apply(change(create("t", 1)).setLeader(-1));
         assertEquals("the broker waits briefly for a leader of t-0", obstacle());

@@ -17,8 +17,8 @@ import java.util.stream.Collectors;
 
 /**
  * Decides whether a started broker is back in its ISRs. It waits for the partitions that the broker had when it was
- * first seen unfenced, and for each only until the broker has been in its ISR once. A busy cluster may have no moment
- * in which all ISRs are complete. Not thread-safe.
+ * unfenced, and for each only until the broker has been in its ISR once. A busy cluster may have no moment in which all
+ * ISRs are complete. Not thread-safe.
  */
 final class BrokerCatchUp {
 
@@ -31,7 +31,7 @@ final class BrokerCatchUp {
     private final Predicate<TopicPartition> isOnFailedDisk;
     private final Time time;
 
-    /** Null until the broker is unfenced. */
+    /** Null while the broker is fenced. */
     private List<TopicIdPartition> awaited;
 
     /** The last time at which the broker had to wait for more than an election. */
@@ -51,6 +51,7 @@ final class BrokerCatchUp {
             return Optional.of("the broker's metadata does not show its registration yet");
         }
         if (own.fenced()) {
+            awaited = null; // It has left the ISRs that it had joined.
             return Optional.of("the broker is fenced");
         }
         if (awaited == null) {
