@@ -16,7 +16,9 @@ OWN = {
         "rackspan": {"kafka-metadata-rescue.sh", "kafka-racks.sh", "kafka-stock-check.sh", "rackspan-kafka.sh"},
         "stock": set(),
     },
-    "config": {kind: {"autopilot", "jmx-exporter.yml", "kubernetes", "monitoring"} for kind in ("rackspan", "stock")},
+    "config": {
+        kind: {"autopilot", "jmx-exporter.yml", "kubernetes", "monitoring", "strimzi"} for kind in ("rackspan", "stock")
+    },
     "libs": {"rackspan": {"jmx_prometheus_javaagent-1.0.1.jar"}, "stock": {"jmx_prometheus_javaagent-1.0.1.jar"}},
 }
 # Library family -> its version in Kafka 4.3.1 and in Kafka 4.3.2.

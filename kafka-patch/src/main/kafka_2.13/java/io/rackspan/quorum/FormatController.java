@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Formats the empty disk of a controller in a container, which cannot tell a new cluster from a lost disk by itself.
@@ -28,7 +29,10 @@ public final class FormatController {
     private FormatController() {
     }
 
-    /** The arguments are the node's properties file, the cluster id, and all controllers as ID@HOST:PORT,... */
+    /**
+     * The arguments are the node's properties file, the cluster id, all controllers as ID@HOST:PORT,... and any further
+     * options of kafka-storage.sh format.
+     */
     public static void main(String[] args) throws IOException, InterruptedException {
         KafkaConfig config = KafkaConfig.fromProps(Utils.loadProps(args[0]), false);
         Optional<Boolean> creates = Optional.of(false);
@@ -43,8 +47,9 @@ public final class FormatController {
             }
         }
         System.out.println(creates.get() ? "This controller creates the quorum." : "This controller joins the quorum.");
-        StorageTool.main(new String[] {"format", "--cluster-id=" + args[1], "--config", args[0],
-            creates.get() ? "--standalone" : "--no-initial-controllers"});
+        Stream<String> command = Stream.of("format", "--cluster-id=" + args[1], "--config", args[0],
+            creates.get() ? "--standalone" : "--no-initial-controllers");
+        StorageTool.main(Stream.concat(command, Stream.of(args).skip(3)).toArray(String[]::new));
     }
 
     /** Kafka exits when it is told that it leads but does not, so the lost disk's term has to end first. */
