@@ -62,6 +62,23 @@ final class OtherToolsTest extends AutopilotFixture {
     }
 
     @Test
+    void anElectionThatFailsAfterARollingRestartIsNoUndoing() throws Exception {
+        IntStream.range(0, 2).forEach(i -> cluster.put("t" + i, ALL, 1, 2));
+        start(LEADERS, false);
+        run(1);
+        inSync(1, 2, 3);
+        run(10);
+        inSync(1, 2, 3, 4);
+        cluster.unelectable.add(4);
+        run(25);
+        assertEquals(Map.of(3, 2L), leaders());
+        cluster.unelectable.clear();
+        run(30);
+        assertEquals(List.of(), lines("back-off"));
+        assertEquals(Map.of(3, 1L, 4, 1L), leaders());
+    }
+
+    @Test
     void aDegradeThatIsUndoneIsRepeatedLaterEachTimeUntilTheOutageEnds() throws Exception {
         cluster.put("orders", ALL, 1, 2);
         start(DEGRADE, false);

@@ -27,7 +27,7 @@ public final class FakeDrainCluster implements Drain.Cluster {
     public final SortedMap<String, Partition> partitions = new TreeMap<>();
     public final Set<TopicPartition> reassigning = new HashSet<>();
     public final Set<String> rejectedTopics = new HashSet<>();
-    final Set<Integer> unelectable = new HashSet<>();
+    public final Set<Integer> unelectable = new HashSet<>();
     public final Set<Integer> marked = new HashSet<>();
     int level = 2;
     public int changesUntilInterrupt = Integer.MAX_VALUE;

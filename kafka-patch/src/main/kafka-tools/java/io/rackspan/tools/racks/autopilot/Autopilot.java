@@ -115,6 +115,7 @@ final class Autopilot {
         Map<TopicPartition, String> failures =
             move(view, now, "is the policy's first rack with a replica in sync, and its brokers share the leaders");
         failures.forEach((id, reason) -> retries.put(id, new Retry(nowMs + RETRY_MS, reason)));
+        history.forget(failures.keySet());
         if (!dryRun) {
             now.stream().filter(step -> !failures.containsKey(step.id()))
                 .forEach(step -> history.add(view, step, goals.get(step.id().topic())));

@@ -65,6 +65,11 @@ final class MoveHistory {
             new Move(step.wanted(), isr(view, id), goal, null, last == null ? Backoff.NONE : last.backoff, false));
     }
 
+    /** A move that has failed halfway has changed the order, which would look like the undoing of the one before. */
+    void forget(Set<TopicPartition> failed) {
+        moves.keySet().removeAll(failed);
+    }
+
     void clear() {
         moves.clear();
     }
