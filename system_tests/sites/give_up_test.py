@@ -41,7 +41,7 @@ class GiveUp(RackTest):
             kafka.kafka.start(controller.name)
             with ThreadPoolExecutor() as pool:
                 slow = pool.submit(a.expect, 0, "replace-rack", "b", "--with", "c", "--throttle", "1")
-                wait_for("the throttle", lambda: topics.own(TOPIC, THROTTLED) == "0:3,1:3" or slow.done(), SECONDS)
+                wait_for("the throttle", lambda: topics.own(TOPIC, THROTTLED) == "00:3,01:3" or slow.done(), SECONDS)
                 assert "2 partitions" in a.expect(0, *a.documented("replace-rack"), "--dry-run")
                 assert not slow.done(), slow.result()
                 a.expect(0, *a.documented("replace-rack"))

@@ -64,9 +64,23 @@ final class EvacuationTest {
             Views.topic("offline", Map.of(), new Partition(0, -1, List.of(3, 4), List.of(), List.of(), List.of()))));
         inventory.running().putAll(Map.of(id("copying"), List.of(1, 5, 2, 6), id("foreign"), List.of(1, 4, 2)));
         Plan plan = replace(inventory, "c");
-        assertEquals(Map.of("one", List.of(5, 1, 6, 2), "two", List.of(6, 1, 5, 2)), targets(plan));
+        assertEquals(Map.of("one", List.of(5, 1, 6, 2), "two", List.of(6, 1, 5, 2), "foreign", List.of(1, 5, 2)),
+            targets(plan));
         assertEquals(List.of(id("copying")), plan.awaited().stream().map(Move::id).toList());
-        assertEquals(Map.of("foreign", Delay.REASSIGNING, "offline", Delay.NO_LEADER), delays(plan));
+        assertEquals(Map.of("offline", Delay.NO_LEADER), delays(plan));
+    }
+
+    /** A partition moves from broker 3 to broker 5. Level 0 cannot give a reassignment another target reliably. */
+    @ParameterizedTest
+    @CsvSource({"1, abccC, 5, '{t=[1, 2, 4]}{}'", "1, abccc, 5, {}{t=REASSIGNING}", "0, abccC, 5, {}{t=REASSIGNING}",
+        "1, abccC, 3, {}{}", "1, abcc, 3, '{t=[1, 2, 4]}{}'", "1, abca, 3, {}{t=IMPOSSIBLE}"})
+    void aReassignmentGetsAnotherTargetOnlyIfOneOfItsBrokersIsGivenUp(int level, String racks, int named, String plan) {
+        Partition moving = new Partition(0, 1, List.of(1, 2, 5, 3), List.of(1, 2, 3), List.of(), List.of(5));
+        Inventory inventory =
+            Clusters.sized(Views.of(level, true, racks, List.of(), Views.topic("t", Clusters.TWO_RACKS, moving)));
+        inventory.running().put(id("t"), List.of(1, 2, 5));
+        Plan found = Planner.plan(inventory, named == 3 ? Clusters.emptied(3) : Clusters.emptied(3, named));
+        assertEquals(plan, targets(found) + "" + delays(found));
     }
 
     @Test

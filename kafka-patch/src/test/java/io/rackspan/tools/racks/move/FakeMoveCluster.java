@@ -47,7 +47,9 @@ final class FakeMoveCluster implements Mover.Cluster {
     }
 
     void setFenced(int broker, boolean isFenced) {
-        view.brokers().put(broker, new Broker(broker, view.rackOf(broker), isFenced));
+        SortedMap<Integer, Broker> brokers = new TreeMap<>(view.brokers());
+        brokers.put(broker, new Broker(broker, view.rackOf(broker), isFenced));
+        view = new ClusterView(view.level(), view.elr(), brokers, view.defaults(), view.topics(), view.voters());
     }
 
     @Override
@@ -69,7 +71,7 @@ final class FakeMoveCluster implements Mover.Cluster {
     }
 
     @Override
-    public Set<TopicPartition> resume(Inventory inventory, Set<TopicPartition> awaited) {
+    public Set<TopicPartition> resume(Inventory inventory) {
         return throttled.stream().filter(running::containsKey).collect(Collectors.toSet());
     }
 

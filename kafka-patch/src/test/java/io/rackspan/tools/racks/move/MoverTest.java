@@ -2,6 +2,8 @@
 package io.rackspan.tools.racks.move;
 
 import io.rackspan.tools.racks.RacksCommand;
+import io.rackspan.tools.racks.common.CapturedOutput;
+import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.common.Views;
 import io.rackspan.tools.racks.move.Mover.Outcome;
 
@@ -14,6 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -130,8 +134,64 @@ final class MoverTest {
             Move move = new Move(topic.name(), each.index(), each.replicas(), List.of(2, 3));
             cluster.running.put(move.id(), move);
         })));
-        assertEquals(Set.of("its replicas have changed since the plan was made"), reasons(run(Clusters.balanced(0))));
+        run(Clusters.balanced(0));
         assertEquals(0, cluster.starts);
+    }
+
+    @Test
+    void aBalanceCountsTheMovesOfAnotherRun() throws Exception {
+        cluster.view = Views.of("abcc", Clusters.topic("t", 24, 1, 2, 3));
+        Set<Integer> own = Planner.plan(Clusters.sized(cluster.view), Clusters.balanced(0)).moves().stream()
+            .map(Move::partition).collect(Collectors.toSet());
+        cluster.events.put(2, () -> IntStream.range(0, 24).filter(i -> !own.contains(i)).limit(6)
+            .mapToObj(i -> new Move("t", i, List.of(1, 2, 3), List.of(1, 2, 4)))
+            .forEach(move -> cluster.running.put(move.id(), move)));
+        assertEquals(Map.of(), run(Clusters.balanced(0)).blocked());
+        assertEquals(List.of(12L, 12L, 6), List.of(replicas(3), replicas(4), cluster.starts));
+    }
+
+    /** An autopilot gives the partitions on these replicas another preferred leader. */
+    private void reorder(List<Integer> before, List<Integer> after) {
+        cluster.view = PlannedMoves.apply(cluster.view, cluster.view.topics().get("t").partitions().stream()
+            .filter(each -> each.replicas().equals(before)).map(each -> new Move("t", each.index(), before, after))
+            .toList());
+    }
+
+    @Test
+    void aBalanceContinuesAfterAnAutopilotHasReorderedReplicas() throws Exception {
+        cluster.view = Views.of("abcc", Clusters.topic("t", 24, 1, 2, 3));
+        cluster.events.put(2, () -> reorder(List.of(1, 2, 3), List.of(2, 1, 3)));
+        assertEquals(Map.of(), run(Clusters.balanced(0)).blocked());
+        assertEquals(List.of(12L, 12), List.of(replicas(4), cluster.starts));
+        assertEquals(22, Clusters.leaders(cluster.view, 2));
+    }
+
+    @Test
+    void aBalanceIsNotPlannedAgainWithoutABrokerThatRestarts() throws Exception {
+        cluster.view = Views.of("abcc", Clusters.topic("t", 24, 1, 2, 3));
+        cluster.events.put(2, () -> {
+            cluster.setFenced(4, true);
+            reorder(List.of(1, 2, 3), List.of(2, 1, 3));
+        });
+        assertEquals(Set.of("its replicas have changed since the plan was made"), reasons(run(Clusters.balanced(0))));
+    }
+
+    @Test
+    void movesToABrokerThatIsGivenUpGetAnotherTarget() throws Exception {
+        cluster.held.add("t");
+        cluster.events.put(2, () -> {
+            cluster.setFenced(4, true);
+            cluster.held.clear();
+        });
+        Outcome stuck = run(Clusters.emptied(3));
+        CapturedOutput.of(false, output -> {
+            Report report = new Report(output, "");
+            MoveReport.addOutcome(report, stuck, output);
+            report.print();
+            return 0;
+        }).assertContains("If broker 4 will not return");
+        assertEquals(Map.of(), run(Clusters.emptied(3, 4)).blocked());
+        assertEquals(List.of(12L, Set.of()), List.of(replicas(5), cluster.throttled));
     }
 
     @Test

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.move;
 
+import io.rackspan.prediction.ClusterView;
+import io.rackspan.prediction.ClusterView.Broker;
 import io.rackspan.tools.racks.RacksCommand;
 import io.rackspan.tools.racks.common.CapturedOutput;
 import io.rackspan.tools.racks.common.UsageException;
@@ -34,7 +36,7 @@ final class RebalanceVerbTest {
     private static CapturedOutput dryRun(Inventory inventory, boolean json, String words) throws Exception {
         Namespace options = options("--dry-run " + words);
         Goal goal = RebalanceVerb.goal(inventory.view(), options, topic -> true);
-        Plan plan = RebalanceVerb.plan(inventory, goal, options.getBoolean("partial"));
+        Plan plan = RebalanceVerb.plan(inventory, goal, options);
         return CapturedOutput.of(json, output -> new RebalanceReport(options, goal, plan,
             new Outcome(inventory, plan.all(), plan.blocked()), new Preview(inventory, plan.all(), goal.topics()),
             output).print());
@@ -88,6 +90,22 @@ final class RebalanceVerbTest {
         CapturedOutput weaker = dryRun(inventory, false, "--empty 4 --allow-weaker");
         weaker.assertContains("The loss of one rack can then stop 3 partitions (now 1).");
         assertEquals(0, weaker.exitCode());
+    }
+
+    /** The new broker 5 of a two-site cluster looks like a third site, which every partition would get a replica in. */
+    @ParameterizedTest
+    @CsvSource({"'', without broker.rack", "B, differ only in case"})
+    void nothingMovesToARackThatLooksLikeAMistake(String rack, String expected) throws Exception {
+        ClusterView view = Views.of("aabbb", Clusters.topic("t", 4, 1, 3, 2, 4));
+        view.brokers().put(5, new Broker(5, rack, false));
+        Inventory inventory = Clusters.sized(view);
+        for (String words : List.of("", "--empty 4")) {
+            String message = assertThrows(UsageException.class, () -> dryRun(inventory, false, words)).getMessage();
+            assertTrue(message.contains(expected) && message.contains("broker 5"), message);
+        }
+        dryRun(inventory, false, "--distinct-racks").assertContains("would move 4 partitions");
+        dryRun(Clusters.after(inventory, List.of(new Move("t", 0, List.of(1, 3, 2, 4), List.of(1, 3, 2, 5)))), false,
+            "--empty 5 --allow-weaker").assertContains("would move 1 partition");
     }
 
     @Test

@@ -43,9 +43,8 @@ final class AdminMoveCluster implements Mover.Cluster {
     }
 
     @Override
-    public Set<TopicPartition> resume(Inventory inventory, Set<TopicPartition> awaited)
-            throws ExecutionException, InterruptedException {
-        return throttle.resume(inventory, awaited);
+    public Set<TopicPartition> resume(Inventory inventory) throws ExecutionException, InterruptedException {
+        return throttle.resume(inventory);
     }
 
     @Override

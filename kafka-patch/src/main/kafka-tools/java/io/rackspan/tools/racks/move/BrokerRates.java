@@ -51,8 +51,13 @@ record BrokerRates(Admin admin) {
                 .map(mark -> mark.group(2)).findFirst().orElse(value);
         }
 
+        /** True if the present rate is one that this tool has set in place of another. */
+        boolean isReplaced() {
+            return !former().equals(value);
+        }
+
         boolean isForeign() {
-            return isLimited && former().equals(value);
+            return isLimited && !isReplaced();
         }
 
         /** The change that sets a rate and its mark. */
@@ -63,9 +68,9 @@ record BrokerRates(Admin admin) {
             return changes;
         }
 
-        /** The change that sets a rate and removes the marks. */
-        List<AlterConfigOp> leave(String rate) {
-            return Stream.concat(Stream.of(change(RATE, rate)), marks.stream().map(each -> change(each, NONE)))
+        /** The change that sets the former rate and removes the marks. */
+        List<AlterConfigOp> restore() {
+            return Stream.concat(Stream.of(change(RATE, former())), marks.stream().map(each -> change(each, NONE)))
                 .toList();
         }
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.move;
 
-import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.tools.racks.common.Outage;
 import io.rackspan.tools.racks.connect.AccessCheck;
 import io.rackspan.tools.racks.connect.ClusterReader;
@@ -28,38 +27,36 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Limits the rate at which brokers copy their new replicas, and leaves the throttles of others as they are.
  *
  * <p>It throttles only the copying side. kafka-reassign-partitions.sh also configures the brokers that a partition
- * leaves, which fails if they are down. A partition with such a leader throttle is therefore somebody else's.
+ * leaves, which fails if they are down.
+ *
+ * <p>A topic takes no unknown setting that could mark this tool's entries in its list of throttled replicas. They have
+ * a leading zero instead, such as 012:4 for partition 12 on broker 4. Brokers read that as the same number, while the
+ * controller appends and subtracts entries by their text.
  */
 final class CopyThrottle {
 
     private static final String FOLLOWERS = QuotaConfig.FOLLOWER_REPLICATION_THROTTLED_REPLICAS_CONFIG;
-    private static final String LEADERS = QuotaConfig.LEADER_REPLICATION_THROTTLED_REPLICAS_CONFIG;
     private static final String ALL = "*";
+    private static final Pattern OWN_ENTRY = Pattern.compile("0(0|[1-9]\\d{0,8}):(0|[1-9]\\d{0,9})");
 
     /** A replica as a topic's list of throttled replicas names it. */
     private record Entry(TopicPartition id, int broker) {
 
+        /** The text that this tool writes. */
         String text() {
-            return id.partition() + ":" + broker;
-        }
-    }
-
-    /** The throttled replicas of a topic. */
-    private record Lists(Set<String> followers, Set<String> leaders) {
-
-        boolean has(Entry entry) {
-            return followers.contains(entry.text()) || followers.contains(ALL);
+            return "0" + id.partition() + ":" + broker;
         }
 
-        boolean isForeign(int partition) {
-            return leaders.stream().anyMatch(entry -> entry.startsWith(partition + ":"));
+        boolean isThrottledBy(Set<String> list) {
+            return list.contains(text()) || list.contains(id.partition() + ":" + broker) || list.contains(ALL);
         }
     }
 
@@ -83,24 +80,17 @@ final class CopyThrottle {
     }
 
     /** See {@link Mover.Cluster#resume}. */
-    Set<TopicPartition> resume(Inventory inventory, Set<TopicPartition> awaited)
-            throws ExecutionException, InterruptedException {
+    Set<TopicPartition> resume(Inventory inventory) throws ExecutionException, InterruptedException {
         rates.read(inventory.view().brokers().keySet().stream().filter(inventory::responds).toList()).stream()
             .filter(Rate::isMarked).forEach(each -> marked.add(each.broker()));
-        read(marked.isEmpty() ? topics(awaited) : inventory.view().topics().keySet()).forEach((topic, lists) -> {
-            if (lists.followers.isEmpty()) {
-                return;
-            }
-            for (Partition partition : inventory.view().topics().get(topic).partitions()) {
-                TopicPartition id = new TopicPartition(topic, partition.index());
-                // The replica of a move that did not start is not in the assignment.
-                Stream.concat(marked.stream(), awaited.contains(id) ? partition.adding().stream() : Stream.empty())
-                    .map(broker -> new Entry(id, broker))
-                    .filter(entry -> lists.followers.contains(entry.text())
-                        || lists.has(entry) && partition.adding().contains(entry.broker))
-                    .filter(entry -> !lists.isForeign(id.partition())).forEach(owned::add);
-            }
-        });
+        Map<String, Set<String>> lists = read(inventory.view().topics().keySet());
+        lists.forEach((topic, list) -> list.stream().map(OWN_ENTRY::matcher).filter(Matcher::matches)
+            .forEach(entry -> owned.add(new Entry(new TopicPartition(topic, Integer.parseInt(entry.group(1))),
+                Integer.parseInt(entry.group(2))))));
+        // A list of all replicas takes no entries, so only the mark of the broker shows an earlier run.
+        inventory.running().keySet().stream().filter(id -> lists.getOrDefault(id.topic(), Set.of()).contains(ALL))
+            .flatMap(id -> marked.stream().map(broker -> new Entry(id, broker)))
+            .filter(entry -> isCopying(inventory, entry)).forEach(owned::add);
         List<Entry> running = owned.stream().filter(entry -> isCopying(inventory, entry)).toList();
         limit(inventory, running);
         return running.stream().map(Entry::id).collect(Collectors.toSet());
@@ -113,11 +103,10 @@ final class CopyThrottle {
         limit(inventory, entries);
         Map<String, List<Entry>> byTopic = byTopic(entries);
         Map<String, AlterConfigOp> changes = new HashMap<>();
-        read(byTopic.keySet()).forEach((topic, lists) -> {
-            List<Entry> added = byTopic.get(topic).stream().filter(entry -> !lists.has(entry)).toList();
-            owned.addAll(lists.followers.contains(ALL) ? byTopic.get(topic) : added);
-            if (!added.isEmpty()) {
-                changes.put(topic, change(texts(added), OpType.APPEND));
+        read(byTopic.keySet()).forEach((topic, list) -> {
+            owned.addAll(byTopic.get(topic));
+            if (!list.contains(ALL)) {
+                changes.put(topic, change(texts(byTopic.get(topic)), OpType.APPEND));
             }
         });
         Map<String, String> rejected = alter(changes);
@@ -130,12 +119,12 @@ final class CopyThrottle {
         Map<String, List<Entry>> byTopic = byTopic(owned.stream().filter(entry -> ended.test(entry.id)).toList());
         Set<String> inUse = topics(owned.stream().map(Entry::id).filter(ended.negate()).toList());
         Map<String, AlterConfigOp> changes = new HashMap<>();
-        read(byTopic.keySet()).forEach((topic, lists) -> {
+        read(byTopic.keySet()).forEach((topic, list) -> {
             Set<String> removed = texts(byTopic.get(topic));
             Set<String> all = released.computeIfAbsent(topic, __ -> new HashSet<>());
             all.addAll(removed);
-            if (!lists.followers.contains(ALL)) {
-                changes.put(topic, all.containsAll(lists.followers) && !inUse.contains(topic)
+            if (!list.contains(ALL)) {
+                changes.put(topic, all.containsAll(list) && !inUse.contains(topic)
                     ? change(Set.of(), OpType.DELETE) : change(removed, OpType.SUBTRACT));
             }
         });
@@ -150,21 +139,24 @@ final class CopyThrottle {
         Set<Integer> busy = owned.stream().map(Entry::broker).collect(Collectors.toSet());
         List<Integer> idle = marked.stream().filter(id -> !busy.contains(id) && inventory.responds(id)).toList();
         Set<Integer> shared = idle.isEmpty() ? Set.of() : throttledByOthers(inventory);
-        // The order matters: without its mark, a later run would not find the entries of a broker.
-        rates.change(rates.read(idle).stream().filter(Rate::isMarked).collect(Collectors.toMap(Rate::broker,
-            each -> each.leave(shared.contains(each.broker()) ? each.value() : each.former()))));
+        // A rate of this tool that others depend on keeps its mark, from which a later run restores the former one.
+        Map<Boolean, List<Rate>> stays = rates.read(idle).stream().filter(Rate::isMarked)
+            .collect(Collectors.partitioningBy(each -> each.isReplaced() && shared.contains(each.broker())));
+        rates.change(stays.get(false).stream().collect(Collectors.toMap(Rate::broker, Rate::restore)));
         marked.removeAll(idle);
+        stays.get(true).forEach(each -> marked.add(each.broker()));
         if (!marked.isEmpty()) {
             warnings.accept("Warning: The throttle stays on " + Outage.nodes("broker", marked) + ". Run this command "
-                + "again to remove it, when those are running and have copied their replicas.");
+                + "again, or rebalance --finish, when those are running and no reassignment copies to them.");
         }
     }
 
     /** A broker has one rate for all its copies. If another reassignment depends on that, it stays and is shared. */
     private void limit(Inventory inventory, List<Entry> entries) throws ExecutionException, InterruptedException {
-        // Each rate is set once, so that a later run can change it. Kafka's tool may remove it, though.
+        // Each rate is set once, so that a later run can change it. Kafka's tool or another run may remove it.
         List<Rate> open = rates.read(entries.stream().map(Entry::broker).distinct().filter(inventory::responds)
-            .toList()).stream().filter(each -> !limited.contains(each.broker()) || !each.isLimited()).toList();
+            .toList()).stream()
+            .filter(each -> !limited.contains(each.broker()) || !each.isLimited() || !each.isMarked()).toList();
         Set<Integer> shared = open.stream().anyMatch(Rate::isForeign) ? throttledByOthers(inventory) : Set.of();
         Map<Integer, List<AlterConfigOp>> changes = new HashMap<>();
         for (Rate each : open) {
@@ -182,11 +174,11 @@ final class CopyThrottle {
 
     /** The brokers that copy a throttled replica for somebody else. A topic that cannot be read may be throttled. */
     private Set<Integer> throttledByOthers(Inventory inventory) throws ExecutionException, InterruptedException {
-        Map<String, Lists> lists = read(topics(inventory.running().keySet()));
+        Map<String, Set<String>> lists = read(topics(inventory.running().keySet()));
         Set<Integer> found = new HashSet<>();
         inventory.running().forEach((id, target) -> target.stream().map(broker -> new Entry(id, broker))
             .filter(entry -> !owned.contains(entry) && (inventory.partition(id) == null
-                || isCopying(inventory, entry) && lists.containsKey(id.topic()) && lists.get(id.topic()).has(entry)))
+                || isCopying(inventory, entry) && entry.isThrottledBy(lists.getOrDefault(id.topic(), Set.of()))))
             .forEach(entry -> found.add(entry.broker)));
         return found;
     }
@@ -196,10 +188,11 @@ final class CopyThrottle {
             && inventory.partition(entry.id).adding().contains(entry.broker);
     }
 
-    private Map<String, Lists> read(Set<String> topics) throws ExecutionException, InterruptedException {
-        Map<String, Lists> found = new HashMap<>();
-        AccessCheck.permitted(ClusterReader.requestTopicConfigs(admin, List.copyOf(topics)), __ -> { }).forEach(
-            (topic, config) -> found.put(topic.name(), new Lists(list(config, FOLLOWERS), list(config, LEADERS))));
+    /** The throttled followers of each topic. */
+    private Map<String, Set<String>> read(Set<String> topics) throws ExecutionException, InterruptedException {
+        Map<String, Set<String>> found = new HashMap<>();
+        AccessCheck.permitted(ClusterReader.requestTopicConfigs(admin, List.copyOf(topics)), __ -> { })
+            .forEach((topic, config) -> found.put(topic.name(), list(config)));
         return found;
     }
 
@@ -223,9 +216,9 @@ final class CopyThrottle {
         return new AlterConfigOp(new ConfigEntry(FOLLOWERS, String.join(",", entries)), type);
     }
 
-    private static Set<String> list(Config config, String name) {
-        return Arrays.stream(config.get(name).value().split(",")).map(String::trim).filter(each -> !each.isEmpty())
-            .collect(Collectors.toSet());
+    private static Set<String> list(Config config) {
+        return Arrays.stream(config.get(FOLLOWERS).value().split(",")).map(String::trim)
+            .filter(each -> !each.isEmpty()).collect(Collectors.toSet());
     }
 
     private static Set<String> texts(List<Entry> entries) {

@@ -58,7 +58,7 @@ final class Evacuation {
         for (Item item : affected) {
             if (item.partition.leader() < 0) {
                 postponed.add(new Postponed(item.id, Delay.NO_LEADER));
-            } else if (!item.isReassigning) {
+            } else if (!item.isReassigning || isStranded(item)) {
                 move(item).ifPresent(postponed::add);
             } else if (isAffected(item.replicas)) {
                 postponed.add(new Postponed(item.id, Delay.REASSIGNING));
@@ -67,6 +67,14 @@ final class Evacuation {
             }
         }
         return new Plan(layout.moves(), awaited, postponed);
+    }
+
+    /**
+     * True if a running reassignment names a broker that is down and has to be emptied, so that it may never end. It
+     * gets another target, which keeps its other brokers. Below level 1 that could make it hang or end too early.
+     */
+    private boolean isStranded(Item item) {
+        return view.level() > 0 && item.replicas.stream().anyMatch(each -> leaves(each) && !view.isAlive(each));
     }
 
     private boolean isAffected(List<Integer> replicas) {
@@ -99,7 +107,7 @@ final class Evacuation {
     }
 
     private int requiredSpan(Item item) {
-        int span = view.span(item.replicas);
+        int span = Math.max(view.span(item.replicas), view.span(item.moveTo(item.replicas).before()));
         return goal.mayWeaken() ? Math.min(span, view.declaredMinRacks(item.topic)) : span;
     }
 

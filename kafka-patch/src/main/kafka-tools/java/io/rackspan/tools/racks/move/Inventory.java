@@ -95,12 +95,14 @@ public record Inventory(ClusterView view, Map<TopicPartition, List<Integer>> run
             : all.stream().filter(each -> each.index() == id.partition()).findFirst().orElse(null);
     }
 
+    /** The replicas that a partition has when its reassignment ends, if it has one. */
+    List<Integer> target(TopicPartition id) {
+        return running.getOrDefault(id, partition(id).replicas());
+    }
+
     /** The running reassignment of a partition that exists. */
     Move runningMove(TopicPartition id) {
-        Partition partition = partition(id);
-        List<Integer> before = partition.replicas().stream().filter(each -> !partition.adding().contains(each))
-            .toList();
-        return new Move(id.topic(), id.partition(), before, running.get(id));
+        return Move.of(id, partition(id), running.get(id));
     }
 
     /** One sentence for each reason why running brokers get no replicas. */

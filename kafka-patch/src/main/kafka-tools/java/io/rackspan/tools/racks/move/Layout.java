@@ -89,7 +89,7 @@ final class Layout {
         }
 
         Move moveTo(List<Integer> target) {
-            return new Move(topic.name(), partition.index(), partition.replicas(), target);
+            return Move.of(id, partition, target);
         }
     }
 

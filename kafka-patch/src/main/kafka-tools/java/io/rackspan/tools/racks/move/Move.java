@@ -2,6 +2,7 @@
 package io.rackspan.tools.racks.move;
 
 import io.rackspan.prediction.ClusterView;
+import io.rackspan.prediction.ClusterView.Partition;
 
 import org.apache.kafka.common.TopicPartition;
 
@@ -12,6 +13,13 @@ import java.util.Map;
 
 /** The replicas of a partition before and after a reassignment. */
 public record Move(String topic, int partition, List<Integer> before, List<Integer> after) {
+
+    /** The replicas that a running reassignment is adding count as new ones. */
+    static Move of(TopicPartition id, Partition partition, List<Integer> target) {
+        List<Integer> before = partition.replicas().stream().filter(each -> !partition.adding().contains(each))
+            .toList();
+        return new Move(id.topic(), id.partition(), before, target);
+    }
 
     TopicPartition id() {
         return new TopicPartition(topic, partition);

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** The parts of the output that rebalance and replace-rack share. */
 final class MoveReport {
@@ -57,6 +58,15 @@ final class MoveReport {
                 .anyMatch(partition -> partition != null && partition.leader() < 0)) {
             report.next("See what an election would lose in the partitions without a leader:",
                 output.command("recover"));
+        }
+        Inventory last = outcome.last();
+        SortedSet<Integer> down = new TreeSet<>();
+        outcome.blocked().keySet().forEach(id -> down.addAll(last.running().getOrDefault(id, List.of())));
+        down.removeIf(last.view()::isAlive);
+        if (!down.isEmpty() && last.view().level() > 0) {
+            report.next("If " + Outage.nodes("broker", down) + " will not return, add "
+                + down.stream().map(String::valueOf).collect(Collectors.joining(","))
+                + " to rebalance --empty, which gives the running reassignments another target.");
         }
         if (!outcome.blocked().isEmpty()) {
             report.next("Resolve the causes and run this command again.");

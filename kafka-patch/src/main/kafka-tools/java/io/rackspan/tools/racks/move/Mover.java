@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -41,8 +40,7 @@ final class Mover {
         Inventory read() throws ExecutionException, InterruptedException, UsageException;
 
         /** Takes over the throttles of an earlier run, and returns its reassignments that are still running. */
-        Set<TopicPartition> resume(Inventory inventory, Set<TopicPartition> awaited)
-            throws ExecutionException, InterruptedException;
+        Set<TopicPartition> resume(Inventory inventory) throws ExecutionException, InterruptedException;
 
         /** Throttles and starts the moves, and returns the reason for each one that is rejected. */
         Map<TopicPartition, String> start(Inventory inventory, List<Move> moves)
@@ -77,7 +75,7 @@ final class Mover {
     private final Map<TopicPartition, Long> endedAtMs = new HashMap<>();
     private final Set<TopicPartition> unreleased = new HashSet<>();
     private final Set<TopicPartition> unelected = new HashSet<>();
-    private final List<Move> moved = new ArrayList<>();
+    private final Map<TopicPartition, Move> moved = new LinkedHashMap<>();
 
     /** Moves that were rejected, changed by somebody else or given up. This run does not try them again. */
     private final Map<TopicPartition, String> failed = new LinkedHashMap<>();
@@ -85,6 +83,10 @@ final class Mover {
     /** Moves that could not start as planned. A new plan may find other brokers for them. */
     private final Map<TopicPartition, String> outdated = new LinkedHashMap<>();
 
+    private Plan plan;
+
+    /** The reading that the plan was made from. */
+    private Inventory planned;
     private Inventory now;
     private long movedBytes;
 
@@ -99,16 +101,14 @@ final class Mover {
     /** @param first the plan for this inventory */
     Outcome run(Inventory inventory, Plan first) throws ExecutionException, InterruptedException, UsageException {
         now = inventory;
-        Set<TopicPartition> awaited = first.awaited().stream().map(Move::id).collect(Collectors.toSet());
-        cluster.resume(now, awaited).forEach(id -> started.put(id, now.runningMove(id)));
-        Plan plan = first;
-        for (int plans = 0; plans < MAX_PLANS && enqueue(plan); plans++) {
+        cluster.resume(now).forEach(id -> started.put(id, now.runningMove(id)));
+        adopt(first);
+        for (int plans = 0; plans < MAX_PLANS && (!queued.isEmpty() || !started.isEmpty()); plans++) {
             finishQueue();
             if (!(goal instanceof Goal.Emptied)) {
                 break;
             }
-            outdated.clear();
-            plan = Planner.plan(now, goal);
+            adopt(Planner.plan(now, goal));
         }
         cluster.end(now);
         Map<TopicPartition, String> blocked = plan.blocked();
@@ -116,21 +116,31 @@ final class Mover {
             plan.all().forEach(move -> blocked.put(move.id(), "it was created or changed meanwhile"));
             blocked.replaceAll(failed::getOrDefault);
         } else {
-            moved.stream().filter(move -> inventory.running().containsKey(move.id()))
-                .forEach(move -> blocked.remove(move.id()));
+            moved.keySet().stream().filter(planned.running()::containsKey).forEach(blocked::remove);
             blocked.putAll(outdated);
             blocked.putAll(failed);
         }
-        return new Outcome(now, moved, blocked);
+        return new Outcome(now, List.copyOf(moved.values()), blocked);
     }
 
-    /** Returns false if there is nothing to do. */
-    private boolean enqueue(Plan plan) {
+    /** Replaces the queue with a plan for the latest reading. */
+    private void adopt(Plan next) {
+        plan = next;
+        planned = now;
+        queued.clear();
+        outdated.clear();
         plan.awaited().stream().filter(move -> !failed.containsKey(move.id()))
             .forEach(move -> started.put(move.id(), move));
-        plan.moves().stream().filter(move -> !failed.containsKey(move.id()))
-            .forEach(move -> queued.put(move.id(), move));
-        return !queued.isEmpty() || !started.isEmpty();
+        for (Move move : plan.moves()) {
+            // Leaders are chosen once, so that a balance does not fight an autopilot over them.
+            boolean isRepeated = goal instanceof Goal.Balanced && move.copies() == 0 && moved.containsKey(move.id());
+            if (now.running().containsKey(move.id())) {
+                started.remove(move.id()); // It gets another target.
+            }
+            if (!isRepeated && !failed.containsKey(move.id()) && !started.containsKey(move.id())) {
+                queued.put(move.id(), move);
+            }
+        }
     }
 
     private void finishQueue() throws ExecutionException, InterruptedException, UsageException {
@@ -164,6 +174,10 @@ final class Mover {
         now = cluster.read();
         List<Move> next = admissible();
         collectEnded();
+        if (goal instanceof Goal.Balanced && isOvertaken() && isAsHealthy()) {
+            adopt(Planner.plan(now, goal));
+            next = admissible();
+        }
         cluster.release(Set.copyOf(unreleased));
         unreleased.clear();
         cluster.elect(Set.copyOf(unelected));
@@ -186,6 +200,22 @@ final class Mover {
         return isActive;
     }
 
+    /** True if others have changed the placement, so that the rest of the plan would miss the balance. */
+    private boolean isOvertaken() {
+        return !outdated.isEmpty() || !queued.isEmpty() && planned.view().topics().values().stream()
+            .flatMap(topic -> topic.partitions().stream().map(each -> new TopicPartition(topic.name(), each.index())))
+            .filter(id -> now.partition(id) != null && !started.containsKey(id) && !moved.containsKey(id))
+            .anyMatch(id -> !Set.copyOf(now.target(id)).equals(Set.copyOf(planned.target(id))));
+    }
+
+    /** During a restart, a new plan would silently leave out the broker and its partitions. */
+    private boolean isAsHealthy() {
+        return now.view().brokers().equals(planned.view().brokers())
+            && now.view().brokers().keySet().stream().allMatch(id -> now.responds(id) || !planned.responds(id))
+            && queued.keySet().stream().allMatch(id -> Planner.isInSync(now.view(), now.partition(id))
+                || !Planner.isInSync(planned.view(), planned.partition(id)));
+    }
+
     private void collectEnded() {
         for (Move move : List.copyOf(started.values())) {
             TopicPartition id = move.id();
@@ -194,7 +224,8 @@ final class Mover {
                 continue;
             }
             if (partition != null && hasReplicas(partition, move.after())) {
-                moved.add(move);
+                moved.merge(id, move,
+                    (first, last) -> new Move(id.topic(), id.partition(), first.before(), last.after()));
                 movedBytes += move.copies() * now.size(id, move.after());
                 if (needsElection(move, partition)) {
                     unelected.add(id);
@@ -227,11 +258,13 @@ final class Mover {
             Partition partition = now.partition(id);
             if (partition == null) {
                 queued.remove(id);
-            } else if (now.running().getOrDefault(id, partition.replicas()).equals(move.after())) {
+            } else if (now.target(id).equals(move.after())) {
                 started.put(id, queued.remove(id)); // By another run, or by a request whose response was lost.
-            } else if (now.running().containsKey(id) || !partition.replicas().equals(move.before())) {
+            } else if (!Objects.equals(now.running().get(id), planned.running().get(id))
+                    || !partition.replicas().equals(planned.partition(id).replicas())) {
                 outdated.put(queued.remove(id).id(), "its replicas have changed since the plan was made");
-            } else if (move.added().stream().anyMatch(broker -> now.responds(broker) && !now.isOpen(broker))) {
+            } else if (move.added().stream().filter(broker -> !partition.replicas().contains(broker))
+                    .anyMatch(broker -> now.responds(broker) && !now.isOpen(broker))) {
                 outdated.put(queued.remove(id).id(), "its new broker has been cordoned or has no room");
             } else if (delay(move) == null) {
                 found.add(move);

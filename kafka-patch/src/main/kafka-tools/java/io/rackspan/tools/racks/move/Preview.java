@@ -41,7 +41,7 @@ final class Preview {
 
     private final Inventory inventory;
     private final List<Move> moves;
-    private final List<Row> rows = new ArrayList<>();
+    private final List<Row> rows;
     private final Survival before;
     private final Survival after;
 
@@ -51,20 +51,23 @@ final class Preview {
         this.moves = moves;
         ClusterView now = inventory.view();
         ClusterView later = PlannedMoves.apply(now, moves);
-        Map<Integer, Load> loadsNow = loads(now);
-        Map<Integer, Load> loadsLater = loads(later);
-        now.brokers().forEach((id, broker) -> rows.add(new Row(id, broker.rack(),
-            loadsNow.getOrDefault(id, Load.NONE), loadsLater.getOrDefault(id, Load.NONE))));
-        rows.sort(Comparator.comparing(Row::rack));
+        rows = rows(loads(later, inventory));
         before = survived(now, topics);
         after = survived(later, topics);
     }
 
-    private Map<Integer, Load> loads(ClusterView view) {
+    private List<Row> rows(Map<Integer, Load> later) {
+        Map<Integer, Load> now = loads(inventory.view(), inventory);
+        return inventory.view().brokers().values().stream().map(broker -> new Row(broker.id(), broker.rack(),
+            now.getOrDefault(broker.id(), Load.NONE), later.getOrDefault(broker.id(), Load.NONE)))
+            .sorted(Comparator.comparing(Row::rack)).toList();
+    }
+
+    private static Map<Integer, Load> loads(ClusterView view, Inventory sizes) {
         Map<Integer, Load> loads = new HashMap<>();
         view.topics().values().forEach(topic -> topic.partitions().forEach(partition -> {
             TopicPartition id = new TopicPartition(topic.name(), partition.index());
-            long size = inventory.size(id, inventory.partition(id).replicas());
+            long size = sizes.size(id, sizes.partition(id).replicas());
             partition.replicas().forEach(replica -> loads.merge(replica,
                 new Load(size, 1, replica.equals(partition.replicas().get(0)) ? 1 : 0), Load::plus));
         }));
@@ -119,7 +122,17 @@ final class Preview {
             .stream().anyMatch(replicas -> replicas < mean / 2);
     }
 
+    /** Adds the loads now and after the planned moves. */
     void addTable(Report report) {
+        addTable(report, rows);
+    }
+
+    /** Adds the loads at the start and in a later reading, which also has the changes of others. */
+    void addTable(Report report, Inventory later) {
+        addTable(report, rows(loads(later.view(), later)));
+    }
+
+    private static void addTable(Report report, List<Row> rows) {
         report.table(List.of("BROKER", "RACK", "BYTES", "REPLICAS", "PREFERRED-LEADERS"), rows.stream()
             .map(row -> List.<Object>of(row.broker, RackNames.list(List.of(row.rack)),
                 change(row, load -> Progress.size(load.bytes)), change(row, Load::replicas),

@@ -33,8 +33,10 @@ record RebalanceReport(Namespace options, Goal goal, Plan plan, Outcome outcome,
         if (isDryRun() && !plan.all().isEmpty()) {
             preview.sentences(options.getLong("throttle")).forEach(report::note);
         }
-        if (outcome.blocked().isEmpty() || isDryRun()) {
+        if (isDryRun()) {
             preview.addTable(report);
+        } else if (outcome.blocked().isEmpty()) {
+            preview.addTable(report, outcome.last());
         }
         addLimits(report);
         if (isDryRun()) {

@@ -3,18 +3,21 @@ package io.rackspan.tools.racks.move;
 
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Topic;
+import io.rackspan.tools.racks.common.Outage;
 import io.rackspan.tools.racks.common.RackNames;
 import io.rackspan.tools.racks.common.ReassignmentFile;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.connect.Invocation;
 import io.rackspan.tools.racks.connect.Verb;
 import io.rackspan.tools.racks.move.Mover.Outcome;
+import io.rackspan.tools.racks.move.SimilarRacks.Similar;
 
 import net.sourceforge.argparse4j.impl.Arguments;
 import net.sourceforge.argparse4j.inf.ArgumentParser;
 import net.sourceforge.argparse4j.inf.Namespace;
 
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -56,6 +59,8 @@ public final class RebalanceVerb implements Verb {
             .help("With --empty: let a partition survive fewer outages, if it keeps its min.insync.racks.");
         parser.addArgument("--partial").action(Arguments.storeTrue())
             .help("With --empty: move the other partitions if some never can.");
+        parser.addArgument("--distinct-racks").action(Arguments.storeTrue())
+            .help("Confirm that racks with similar names, and brokers without a rack, are separate fault domains.");
         parser.addArgument("--finish").action(Arguments.storeTrue())
             .help("Start nothing, wait for the moves of an interrupted run, and remove its throttles.");
     }
@@ -68,7 +73,7 @@ public final class RebalanceVerb implements Verb {
         Inventory inventory = InventoryReader.read(call);
         Set<String> named = call.selectedTopics(inventory.view()).stream().map(Topic::name).collect(Collectors.toSet());
         Goal goal = goal(inventory.view(), options, call.list("topic").isEmpty() ? topic -> true : named::contains);
-        Plan plan = plan(inventory, goal, options.getBoolean("partial"));
+        Plan plan = plan(inventory, goal, options);
         Preview preview = new Preview(inventory, plan.all(), goal.topics());
         Outcome outcome = new Outcome(inventory, plan.all(), plan.blocked());
         if (inventory.view().level() == 1 && !plan.moves().isEmpty()) {
@@ -101,7 +106,7 @@ public final class RebalanceVerb implements Verb {
         }
         if (options.getBoolean("finish")) {
             reject(options, "has no effect with --finish", "empty", "topic", "tolerance", "across-racks", "dry-run",
-                "plan-file");
+                "plan-file", "distinct-racks");
         }
         if (options.get("empty") == null) {
             reject(options, "needs --empty", "with", "allow-weaker", "partial");
@@ -142,9 +147,10 @@ public final class RebalanceVerb implements Verb {
         return new Goal.Emptied(topics, brokers, with, options.getBoolean("allow_weaker"));
     }
 
-    /** @param isPartial true to accept a plan that can never empty the brokers */
-    static Plan plan(Inventory inventory, Goal goal, boolean isPartial) throws UsageException {
+    /** Rejects a plan that can never empty the brokers, or that trusts a doubtful rack, unless the options allow it. */
+    static Plan plan(Inventory inventory, Goal goal, Namespace options) throws UsageException {
         Plan plan = Planner.plan(inventory, goal);
+        boolean isPartial = options.getBoolean("partial");
         if (goal instanceof Goal.Emptied emptied && !plan.impossible().isEmpty() && !isPartial) {
             Goal weaker = new Goal.Emptied(goal.topics(), emptied.brokers(), emptied.rack(), true);
             throw MoveReport.impossible(inventory, emptied, plan.impossible(), "Add brokers"
@@ -152,6 +158,28 @@ public final class RebalanceVerb implements Verb {
                 + (Planner.plan(inventory, weaker).impossible().isEmpty()
                 ? " --allow-weaker accepts that these partitions survive fewer outages." : ""));
         }
+        if (!options.getBoolean("distinct_racks")) {
+            requireDistinctRacks(inventory.view(), goal, plan);
+        }
         return plan;
+    }
+
+    /** A mislabelled broker looks like a further rack, for which a plan would delete replicas in the real ones. */
+    private static void requireDistinctRacks(ClusterView view, Goal goal, Plan plan) throws UsageException {
+        Set<Integer> staying = new HashSet<>(view.brokers().keySet());
+        if (goal instanceof Goal.Emptied emptied) {
+            staying.removeAll(emptied.brokers());
+        }
+        Set<Integer> receiving = plan.moves().stream().filter(move -> move.copiesBetweenRacks(view) > 0)
+            .flatMap(move -> move.added().stream()).collect(Collectors.toSet());
+        for (Similar similar : SimilarRacks.mislabelled(view.racksOf(staying))) {
+            SortedSet<Integer> doubtful = view.brokersIn(similar.racks());
+            doubtful.retainAll(receiving);
+            if (!doubtful.isEmpty()) {
+                throw new UsageException("Nothing was moved, because " + Outage.nodes("broker", doubtful)
+                    + " would get replicas from other racks, and " + similar.text() + ". Correct broker.rack, or "
+                    + "confirm with --distinct-racks that these are separate fault domains.");
+            }
+        }
     }
 }

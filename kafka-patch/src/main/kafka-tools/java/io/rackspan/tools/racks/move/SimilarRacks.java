@@ -34,17 +34,24 @@ public final class SimilarRacks {
 
     public static List<Similar> in(Collection<String> racks) {
         List<String> named = racks.stream().filter(Racks::isNamed).toList();
-        List<Similar> found = new ArrayList<>();
-        for (List<String> group : groups(named, SimilarRacks::spelling)) {
-            if (group.size() > 1) {
-                found.add(new Similar(group, quoted(group) + " differ only in case, spacing or punctuation"));
-            }
-        }
+        List<Similar> found = mislabelled(racks);
         Collection<List<String>> sites = groups(named, sites(named)::get);
         // If all names share their upper levels, the last level is the intended fault domain.
         for (List<String> group : sites.size() > 1 ? sites : List.<List<String>>of()) {
             if (groups(group, SimilarRacks::spelling).size() > 1) {
                 found.add(new Similar(group, quoted(group) + " differ only in the last level"));
+            }
+        }
+        return found;
+    }
+
+    /** The racks that look like the result of a misspelt or forgotten broker.rack. */
+    static List<Similar> mislabelled(Collection<String> racks) {
+        List<String> named = racks.stream().filter(Racks::isNamed).toList();
+        List<Similar> found = new ArrayList<>();
+        for (List<String> group : groups(named, SimilarRacks::spelling)) {
+            if (group.size() > 1) {
+                found.add(new Similar(group, quoted(group) + " differ only in case, spacing or punctuation"));
             }
         }
         if (!named.isEmpty() && named.size() < racks.size()) {
