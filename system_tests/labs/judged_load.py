@@ -32,6 +32,8 @@ RATE = 10  # records per second of each producer
 LEVEL = 3
 RACKS = 2  # the cluster default of every installation; topics here do not set it
 _PATIENT = ("patient", "quorum")
+# These rules of the checker have nothing to evaluate unless a partition rejects writes, which most phases must avoid.
+_SHORTAGE_RULES = {"aborted-write", "ack-under-racks", "ack-under-replicas"}
 
 Assignment = Sequence[Sequence[int]]
 
@@ -64,6 +66,7 @@ class Load:
     clients: LoadClients
     producers: dict[str, LoadClient] = field(default_factory=dict)
     topics: dict[str, Assignment] = field(default_factory=dict)
+    required_rules: set[str] = field(default_factory=set)  # for a phase that causes a shortage on purpose
 
     def create_topic(self, topic: str, assignment: Assignment, **settings: object) -> None:
         """Creates a topic that the checker will judge."""
@@ -121,7 +124,12 @@ def judged_load(cluster: Cluster, name: str, out: Path, progress: Progress, *, p
             states = _read_timeline(cluster, run, set(load.topics))
     with progress.step("checked"), CheckerProcess(out / name) as checker:
         verdict = checker.verdict(run.path)
-    expect(verdict["verdict"] == "ok", f"the verdict ok for {run.path}", verdict)
+    untried = set(verdict["untried"]) - (_SHORTAGE_RULES - load.required_rules)
+    expect(
+        not (verdict["counts"] or verdict["unread"] or untried),
+        f"a full check of {run.path} without anomalies",
+        verdict,
+    )
     expect({state["min_racks"] for state in states} == {RACKS}, f"min.insync.racks={RACKS} by default", states[-1])
     errors = {producer: summary["errors"] for producer, summary in summaries.items() if summary["errors"]}
     progress.note(f"{name}: {verdict['totals']['acknowledged']} acknowledged, none lost; errors: {errors or 'none'}")

@@ -98,6 +98,7 @@ def lose_zone(cluster: Cluster, out: Path, progress: Progress) -> None:
         replicas = sorted(BROKERS, key=lambda broker: BROKERS[broker] not in lost)[:2]
         load.create_topic(narrow, [replicas], min_insync_replicas=1)  # only the minimum of racks protects it
         load.start(narrow, {"no-retry": "narrow"})
+        load.required_rules = {"aborted-write", "ack-under-racks"}
         wait_for("a write to both zones", lambda: load.producers["narrow"].totals(60)["acked"], 300, every=1)
         with progress.step(f"writes without {node.zone}"):
             load.run.event("fault", f"rack_down {node.zone}", "begin", {"nodes": sorted(lost), "how": "kill"})
