@@ -186,6 +186,7 @@ def _long_stages(folder: Path) -> list[ListedStage]:
     ]
     for name, program, covers in (
         ("Kubernetes", "system_tests.labs.kubernetes_stage", (*KAFKA, *CODE)),
+        ("systemd", "system_tests.labs.systemd_stage", (*KAFKA, *CODE, "docs/operations/rolling-restart.md")),
         ("ordinary user", ORDINARY_USER, (*KAFKA, *CODE)),
         ("empty machine", EMPTY_MACHINE, ("rackspan", "requirements.lock")),
     ):
