@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import json
-from typing import Any
-
 from harness.cluster.node import KafkaNode
 from harness.cluster.server_properties import AUTO_JOIN
 from harness.common.wait import Pending, wait_for
@@ -30,7 +27,8 @@ class Members(RackTest):
             unused = f"{wrong.node.address}:{wrong.node.port + 100}"
             _restart(kafka, wrong, {"advertised.listeners": f"CONTROLLER://{unused}"})
             named = f"Controller {wrong.node.id} advertises {unused}"
-            assert "kafka-features.sh" not in _wait_warning(kafka, "status", "static-quorum", named, code=0)["text"]
+            warning = controllers.wait_warning(kafka, "status", "static-quorum", named, code=0)
+            assert "kafka-features.sh" not in warning["text"]
             refused = controllers.attempt(kafka, wrong, _CONVERT)
             assert refused.code == 1 and named in refused.out + refused.err, refused
 
@@ -38,7 +36,9 @@ class Members(RackTest):
             wait_for("the conversion", lambda: controllers.attempt(kafka, wrong, _CONVERT).code == 0, SECONDS)
             wrong, other = _followers(kafka)
             _restart(kafka, wrong, {"advertised.listeners": f"CONTROLLER://{other.node.endpoint}"})
-            _wait_warning(kafka, "audit", "wrong-controller-address", "belongs to another controller", code=1)
+            controllers.wait_warning(
+                kafka, "audit", "wrong-controller-address", "belongs to another controller", code=1
+            )
             _wait_metric(kafka, "UnreachableVoterCount", 1)
 
             kafka.kafka.stop(wrong.name)
@@ -60,26 +60,28 @@ class Members(RackTest):
             assert f"{AUTO_JOIN}=true" in moved.host.read(moved.properties_file)
             for node in (other, moved):
                 _restart(kafka, node, {"broker.rack": "a"})
-            _wait_warning(kafka, "status", "controllers-share-rack", "in rack a", code=0)
+            controllers.wait_warning(kafka, "status", "controllers-share-rack", "in rack a", code=0)
             _wait_metric(kafka, "CrowdedControllerRackCount", 1)
 
             directory = controllers.voters(kafka)[moved.node.id]["directoryId"]
             controllers.run(kafka, moved, "remove-controller", ID=str(moved.node.id), DIRECTORY_ID=directory)
             wait_for("its attempt to join", lambda: kafka.logged(moved.name, "removed from the voters"), SECONDS)
-            _wait_warning(kafka, "status", "too-few-voters", f"Controller {moved.node.id} runs without", code=1)
+            controllers.wait_warning(
+                kafka, "status", "too-few-voters", f"Controller {moved.node.id} runs without", code=1
+            )
             _wait_metric(kafka, "ObserverControllerCount", 1)
             assert moved.node.id not in controllers.voters(kafka)
             controllers.run(kafka, moved, "add-controller")
             controllers.wait_voters(kafka, everyone)
 
             kafka.kafka.kill(moved.name)
-            _wait_warning(kafka, "audit", "controller-down", f"Controller {moved.node.id} is down", code=0)
+            controllers.wait_warning(kafka, "audit", "controller-down", f"Controller {moved.node.id} is down", code=0)
             _wait_metric(kafka, "OfflineVoterCount", 1)
             controllers.lose_disk(moved)
             controllers.configure(moved, {"broker.rack": "c"})
             controllers.run(kafka, moved, "kafka-storage.sh format")
             kafka.kafka.start(moved.name)
-            status = _ask(kafka, "status")[1]
+            status = controllers.ask(kafka, "status")[1]
             racks = {voter["id"]: voter["rack"] for voter in status["cluster"]["voters"]}
             assert (racks[other.node.id], racks[moved.node.id]) == ("a", "c"), status
             assert controllers.voters(kafka)[moved.node.id]["directoryId"] != directory
@@ -101,21 +103,6 @@ def _restart(kafka: KafkaRacks, node: KafkaNode, settings: dict[str, str]) -> No
     kafka.kafka.stop(node.name)
     controllers.configure(node, settings)
     kafka.kafka.start(node.name)
-
-
-def _ask(kafka: KafkaRacks, verb: str) -> tuple[int, dict[str, Any]]:
-    """The exit code and the document of a verb, without --controller-racks."""
-    done = kafka.try_tool("kafka-racks.sh", verb, "-o", "json")
-    return done.code, json.loads(done.out or "{}")
-
-
-def _wait_warning(kafka: KafkaRacks, verb: str, kind: str, words: str, code: int) -> dict[str, str]:
-    def warned() -> dict[str, str] | Pending:
-        exit_code, document = _ask(kafka, verb)
-        found = [each for each in document.get("warnings", []) if each["kind"] == kind and words in each["text"]]
-        return found[0] if found and exit_code == code else Pending(f"{exit_code}: {document.get('warnings')}")
-
-    return wait_for(f"{verb} to warn of {kind}", warned, SECONDS, every=3)
 
 
 def _wait_metric(kafka: KafkaRacks, name: str, value: int) -> None:

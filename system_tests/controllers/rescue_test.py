@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from harness.cluster.node import KafkaNode
+from harness.cluster.server_properties import AUTO_JOIN
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import Acks
+from harness.recording.log_errors import Allowed
 from harness.recording.log_files import METADATA
 from system_tests.lib import acks, backups, controllers, expect, outages
 from system_tests.lib.base import RackTest
@@ -20,6 +22,8 @@ _BOOTSTRAP = "controller.quorum.bootstrap.servers"
 _ELECTED = "Completed transition to Leader"
 _FORMAT = "kafka-storage.sh format"
 _REBUILD = "rescue.sh rebuild"
+_SECOND = "It stops instead of leading a second quorum"
+_RIVAL = Allowed(r"leads another quorum of this cluster", "the test starts a second quorum")
 
 
 class Rescue(RackTest):
@@ -46,9 +50,9 @@ class Rescue(RackTest):
 
             cluster = f"--cluster-id={kafka.kafka.state.cluster_id}"
             assert third.tool("kafka-storage.sh", "format", cluster, "-c", third.properties_file, "-s").code == 0
-            start_fails(kafka, third.name, "It stops instead of leading a second quorum")
-            controllers.lose_disk(third)
-            for node in (second, third, kafka.node("b1"), kafka.node("c1")):
+            start_fails(kafka, third.name, _SECOND)
+            controllers.leave_quorum(kafka, third)
+            for node in (second, kafka.node("b1"), kafka.node("c1")):
                 controllers.run(kafka, node, _FORMAT)
             kafka.kafka.start("all")
             kafka.kafka.stop(first.name)  # The quorum now needs the new voters.
@@ -76,8 +80,8 @@ class Rescue(RackTest):
             self._expect_working(kafka, orders=sent, newer=newer)
 
     def test_all_controllers_get_new_addresses(self) -> None:
-        """No disk is lost, and all nodes start with their data."""
-        with self.racks(self.spec("a:1,b:1,c:0", 3, settings=acks.CALM), _ALLOWED, shared=False) as kafka:
+        """No disk is lost. A second controller is rebuilt by mistake, and starts without knowing the others."""
+        with self.racks(self.spec("a:1,b:1,c:0", 3, settings=acks.CALM), (*_ALLOWED, _RIVAL), shared=False) as kafka:
             sent = self._fill(kafka, "orders", _ASSIGNMENT, **TWO_SITES)
             kafka.kafka.kill("all")
             everyone = kafka.kafka.select("controllers")
@@ -88,9 +92,18 @@ class Rescue(RackTest):
                 controllers.configure(node, {"listeners": f"CONTROLLER://{address}"})
 
             chosen = controllers.newest(kafka, everyone)
-            controllers.run(kafka, chosen, _REBUILD, COPY=chosen.data_dir)
+            twin = next(node for node in everyone if node != chosen)
+            controllers.run(kafka, twin, _REBUILD, COPY=twin.data_dir)
+            for _ in range(2):  # The second run raises the epoch, so that the brokers never follow the other one.
+                controllers.run(kafka, chosen, _REBUILD, COPY=chosen.data_dir)
+            controllers.configure(twin, {_BOOTSTRAP: addresses[twin]})
             chosen.start()  # The harness would wait at the old port.
             kafka.kafka.start("brokers")
+            twin.start()
+            controllers.wait_warning(kafka, "status", "second-quorum", f"{twin.node.id} at {addresses[twin]}", code=1)
+            twin.kill()
+            controllers.configure(twin, {_BOOTSTRAP: ",".join(addresses.values())})
+            controllers.leave_quorum(kafka, twin)
             for node in everyone:
                 node.start()
             controllers.wait_voters(kafka, everyone)
@@ -99,6 +112,43 @@ class Rescue(RackTest):
             chosen.kill()
             self.topics(kafka).create("later", [[1]])
             self._expect_working(kafka, orders=sent)
+
+    def test_nodes_with_both_roles_are_rescued_twice(self) -> None:
+        """The first rescue gives the brokers votes, and is run on two of them. The second follows two lost disks."""
+        with self.racks(self.spec("a:1,b:1,c:1", settings=acks.CALM), _ALLOWED, shared=False) as kafka:
+            sent = self._fill(kafka, "orders", EVERY_ORDER, min_insync_replicas=2, min_insync_racks=3)
+            plain = self._fill(kafka, "plain", [[2, 3, 1]], min_insync_replicas=2, min_insync_racks=1)
+            kafka.kafka.kill("all")
+            nodes = kafka.kafka.select("brokers")
+            _give_both_roles(nodes)
+            chosen = controllers.newest(kafka, nodes)
+            twin = next(node for node in nodes if node != chosen)
+            for node in (chosen, twin):
+                controllers.run(kafka, node, _REBUILD, COPY=node.data_dir)
+            kafka.kafka.start(chosen.name)
+            start_fails(kafka, twin.name, _SECOND)
+            controllers.leave_quorum(kafka, twin)
+            kafka.kafka.start("brokers")
+            controllers.wait_voters(kafka, nodes)
+            kafka.kafka.wait_in_sync(SECONDS)
+
+            kafka.kafka.kill("brokers")
+            survivor, *lost = nodes
+            for node in lost:
+                controllers.lose_disk(node)
+            refused = controllers.attempt(kafka, lost[0], _REBUILD, COPY=controllers.copy_metadata(survivor, lost[0]))
+            assert refused.code == 1 and "has lost a log directory" in refused.err, refused
+            controllers.run(kafka, survivor, _REBUILD, COPY=survivor.data_dir)
+            kafka.kafka.start(survivor.name)
+            wait_for("the lost brokers to be fenced", lambda: len(kafka.kafka.view().racks) == 1, SECONDS, every=0.5)
+            election = ("--election-type", "unclean", "--topic", "plain", "--partition", "0")
+            kafka.tool("kafka-leader-election.sh", *election, seconds=SECONDS)
+            for node in lost:
+                controllers.run(kafka, node, _FORMAT)
+            kafka.kafka.start("brokers")
+            controllers.wait_voters(kafka, nodes)
+            self._expect_working(kafka, orders=sent, plain=plain)
+            kafka.kafka.kill("brokers")  # The last node would wait for a quorum to shut down.
 
     def test_a_stale_copy_stops_the_brokers_and_a_snapshot_alone_is_enough(self) -> None:
         """The only controller is lost twice."""
@@ -150,6 +200,13 @@ class Rescue(RackTest):
             again = self.produce(kafka, f"{topic}-again", topic)
             expect.all_acknowledged(again, 20)
             expect.once_each([sent, again], self.read(kafka, topic))
+
+
+def _give_both_roles(brokers: Sequence[KafkaNode]) -> None:
+    addresses = {node: f"{node.node.address}:{node.node.port + 100}" for node in brokers}
+    shared = {"process.roles": "broker,controller", _BOOTSTRAP: ",".join(addresses.values()), AUTO_JOIN: "true"}
+    for node, address in addresses.items():
+        controllers.configure(node, shared | {"listeners": f"PLAINTEXT://{node.node.endpoint},CONTROLLER://{address}"})
 
 
 def _snapshot_end(node: KafkaNode) -> int:

@@ -49,6 +49,11 @@ def lose_disk(node: KafkaNode) -> None:
     node.host.run(["find", node.data_dir, "-mindepth", "1", "-delete"])
 
 
+def leave_quorum(kafka: KafkaRacks, node: KafkaNode) -> None:
+    """Sets the metadata log of a stopped controller aside, because it belongs to a second quorum."""
+    run(kafka, node, 'mkdir "$BACKUP"', META=node.data_dir, BACKUP=f"{node.host.root}/second-quorum")
+
+
 def newest(kafka: KafkaRacks, nodes: Iterable[KafkaNode]) -> KafkaNode:
     """Returns the node with the newest copy of the metadata log."""
 
@@ -86,3 +91,20 @@ def wait_voters(kafka: KafkaRacks, nodes: Iterable[KafkaNode]) -> None:
         return {v.id for v in found} == wanted == {v.id for v in found if v.silent_ms >= 0} or Pending(str(found))
 
     wait_for(f"the voters to be {sorted(wanted)}", are_voters, SECONDS, every=0.5)
+
+
+def ask(kafka: KafkaRacks, verb: str) -> tuple[int, dict[str, Any]]:
+    """The exit code and the document of a verb, without --controller-racks."""
+    done = kafka.try_tool("kafka-racks.sh", verb, "-o", "json")
+    return done.code, json.loads(done.out or "{}")
+
+
+def wait_warning(kafka: KafkaRacks, verb: str, kind: str, words: str, code: int) -> dict[str, str]:
+    """Waits until the verb exits with this code and has a warning with these words, and returns the warning."""
+
+    def warned() -> dict[str, str] | Pending:
+        exit_code, document = ask(kafka, verb)
+        found = [each for each in document.get("warnings", []) if each["kind"] == kind and words in each["text"]]
+        return found[0] if found and exit_code == code else Pending(f"{exit_code}: {document.get('warnings')}")
+
+    return wait_for(f"{verb} to warn of {kind}", warned, SECONDS, every=3)

@@ -62,6 +62,25 @@ tests:
               summary: A controller does not catch up with the metadata log
               description: 1 voter(s) fetch metadata, but stay behind. Run kafka-racks.sh status.
               runbook_url: docs/operations/alerts.md#rackspancontrollerlags
+  - name: two controllers are active, first only during an election
+    interval: 1m
+    input_series:
+      - series: 'kafka_controller_KafkaController_ActiveControllerCount{job="kafka", node="c1"}'
+        values: '1x8'
+      - series: 'kafka_controller_KafkaController_ActiveControllerCount{job="kafka", node="c2"}'
+        values: '0 1 0 0 1x4'
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: RackspanSecondQuorum
+        exp_alerts: []
+      - eval_time: 7m
+        alertname: RackspanSecondQuorum
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kafka}
+            exp_annotations:
+              summary: Several controllers are active
+              description: 2 controllers lead separate quorums, which can lose acknowledged records. Run kafka-racks.sh status.
+              runbook_url: docs/operations/alerts.md#rackspansecondquorum
   - name: a controller is not a voter
     interval: 1m
     input_series:

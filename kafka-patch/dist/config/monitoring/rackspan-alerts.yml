@@ -157,6 +157,16 @@ groups:
             controller, leaders and in-sync replicas cannot change. Start the missing controllers with their existing
             data.
           runbook_url: docs/operations/alerts.md#rackspannoactivecontroller
+      - alert: RackspanSecondQuorum
+        expr: sum by (job, cluster, namespace) (kafka_controller_KafkaController_ActiveControllerCount) > 1
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: Several controllers are active
+          description: >-
+            {{ $value }} controllers lead separate quorums, which can lose acknowledged records. Run
+            kafka-racks.sh status.
+          runbook_url: docs/operations/alerts.md#rackspansecondquorum
       # An active controller of stock Kafka or of 4.3.1-3 does not count the voters, so missing metrics count instead.
       - alert: RackspanControllerDown
         expr: |

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.mockito.Mockito;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -92,6 +93,23 @@ final class MembershipTest {
         membership.started(9, 7, true);
         membership.started(RESCUE + 1, RESCUE, true);
         assertThrows(KafkaException.class, () -> membership.started(RESCUE, 7, true));
+    }
+
+    @Test
+    void rebuiltVoterStopsBesideAnotherLeaderUntilItHasLed(@TempDir Path directory) throws IOException {
+        Files.createFile(
+            Files.createDirectory(directory.resolve(RescueMarks.LOG)).resolve(RescueMarks.voterFile(1, RESCUE)));
+        assertTrue(RescueMarks.isNewVoter(directory, 1, RESCUE));
+        assertFalse(RescueMarks.isNewVoter(directory, 1, RESCUE + 1));
+        assertFalse(RescueMarks.isNewVoter(directory, 2, RESCUE), "another node can get a copy of the log");
+
+        Survey survey = new Survey();
+        InetSocketAddress other = InetSocketAddress.createUnresolved("other", 9093);
+        survey.epochs().put(other, 7);
+        Membership.requireNoLeader(survey);
+        survey.leaders().put(other, 2);
+        String message = assertThrows(KafkaException.class, () -> Membership.requireNoLeader(survey)).getMessage();
+        assertTrue(message.contains("Controller 2 at other:9093"), message);
     }
 
     @Test

@@ -18,12 +18,13 @@ import java.util.TreeMap;
  * @param observers      the running controllers that are not voters
  * @param wrongAddresses by voter, why its address does not reach it
  * @param racks          the racks that controllers have reported
+ * @param rivals         a sentence for each leader of another quorum
  */
 public record QuorumHealth(List<Integer> voters, List<Integer> down, List<Integer> lagging, List<Integer> observers,
-                           SortedMap<Integer, String> wrongAddresses, Map<Integer, String> racks) {
+                           SortedMap<Integer, String> wrongAddresses, Map<Integer, String> racks, List<String> rivals) {
 
     public static final QuorumHealth UNKNOWN =
-        new QuorumHealth(List.of(), List.of(), List.of(), List.of(), new TreeMap<>(), Map.of());
+        new QuorumHealth(List.of(), List.of(), List.of(), List.of(), new TreeMap<>(), Map.of(), List.of());
 
     /** Controllers fetch twice a second. */
     public static final long SILENT_MS = 5_000;
@@ -63,7 +64,8 @@ public record QuorumHealth(List<Integer> voters, List<Integer> down, List<Intege
                 racks.put(report.id(), report.rack());
             }
         }
-        return new QuorumHealth(voters, sorted(down), sorted(lagging), sorted(observers), wrongAddresses, racks);
+        return new QuorumHealth(voters, sorted(down), sorted(lagging), sorted(observers), wrongAddresses, racks,
+            RivalLeaders.in(response));
     }
 
     private static List<Integer> sorted(List<Integer> ids) {
@@ -78,11 +80,12 @@ public record QuorumHealth(List<Integer> voters, List<Integer> down, List<Intege
     /**
      * The racks with several voters without which the others are no majority, and those voters.
      *
-     * @param known the rack of each voter that has one
+     * @param known       the rack of each voter that has one
+     * @param brokerRacks the number of racks with brokers. A cluster in one rack is not meant to survive its loss.
      */
-    public SortedMap<String, List<Integer>> crowdedRacks(Map<Integer, String> known) {
+    public SortedMap<String, List<Integer>> crowdedRacks(Map<Integer, String> known, long brokerRacks) {
         SortedMap<String, List<Integer>> byRack = new TreeMap<>();
-        voters.stream().filter(known::containsKey)
+        voters.stream().filter(id -> brokerRacks > 1 && known.containsKey(id))
             .forEach(id -> byRack.computeIfAbsent(known.get(id), __ -> new ArrayList<>()).add(id));
         byRack.values().removeIf(ids -> ids.size() < 2 || voters.size() - ids.size() > voters.size() / 2);
         return byRack;

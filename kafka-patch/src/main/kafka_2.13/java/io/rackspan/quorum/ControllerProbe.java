@@ -16,7 +16,6 @@ import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.VoteRequest;
 import org.apache.kafka.common.security.JaasContext;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
-import org.apache.kafka.common.utils.KafkaThread;
 import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.raft.RaftUtil;
@@ -25,48 +24,30 @@ import org.apache.kafka.server.common.OffsetAndEpoch;
 
 import io.rackspan.common.BlockingClient;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.Collection;
-import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 
 /** Reads from a controller's metadata log with a node's own credentials, without taking part in the quorum. */
 public final class ControllerProbe implements AutoCloseable {
 
-    private static final int TIMEOUT_MS = 2000;
-    private static final Logger LOG = LoggerFactory.getLogger(ControllerProbe.class);
+    static final int TIMEOUT_MS = 2000;
 
     private final BlockingClient client;
     private final String clusterId;
     private final int nodeId;
 
     ControllerProbe(KafkaConfig config, String clusterId) {
+        this(config, clusterId, TIMEOUT_MS);
+    }
+
+    ControllerProbe(KafkaConfig config, String clusterId, int timeoutMs) {
         this.clusterId = clusterId;
         nodeId = config.nodeId();
         ListenerName listener = new ListenerName(config.controllerListenerNames().get(0));
         SecurityProtocol mapped = config.effectiveListenerSecurityProtocolMap().get(listener);
         client = new BlockingClient(ChannelBuilders.clientChannelBuilder(
             mapped == null ? SecurityProtocol.forName(listener.value()) : mapped, JaasContext.Type.SERVER, config,
-            listener, config.saslMechanismControllerProtocol(), Time.SYSTEM, new LogContext()), TIMEOUT_MS);
-    }
-
-    /** Asks all controllers at once for their epochs. The result lacks those that do not respond. */
-    public static CompletableFuture<Map<InetSocketAddress, Integer>> epochs(KafkaConfig config, String clusterId,
-                                                                            Collection<InetSocketAddress> controllers) {
-        Map<InetSocketAddress, Integer> epochs = new ConcurrentHashMap<>();
-        return CompletableFuture.allOf(controllers.stream().map(controller -> CompletableFuture.runAsync(() -> {
-            try (ControllerProbe probe = new ControllerProbe(config, clusterId)) {
-                epochs.put(controller, probe.leader(controller).leaderEpoch());
-            } catch (IOException | RuntimeException e) {
-                LOG.debug("Cannot ask controller {} for its epoch.", controller, e);
-            }
-        }, task -> KafkaThread.daemon("controller-probe", task).start())).toArray(CompletableFuture<?>[]::new))
-            .thenApply(__ -> epochs);
+            listener, config.saslMechanismControllerProtocol(), Time.SYSTEM, new LogContext()), timeoutMs);
     }
 
     /**
@@ -94,7 +75,8 @@ public final class ControllerProbe implements AutoCloseable {
         FetchResponseData response = (FetchResponseData) client.send(controller,
             new FetchRequest.SimpleBuilder(request.setClusterId(clusterId).setMaxWaitMs(0).setMaxBytes(1)));
         if (response.errorCode() != Errors.NONE.code() || response.responses().isEmpty()) {
-            throw new IOException("The response is " + Errors.forCode(response.errorCode()));
+            Errors error = Errors.forCode(response.errorCode());
+            throw new IOException("The response is " + error, error.exception());
         }
         return response.responses().get(0).partitions().get(0);
     }

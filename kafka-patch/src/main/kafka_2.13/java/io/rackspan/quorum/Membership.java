@@ -45,6 +45,7 @@ import java.util.function.Supplier;
  * <ul>
  * <li>A voter that has seen the epoch of a rescue, but lacks the rescue's records, asks for no votes. The voters of its
  * own log could otherwise elect it.
+ * <li>A rebuilt controller does not start its quorum while another one has a leader.
  * <li>A voter that was removed does not join again by itself until it restarts.
  * <li>Fetches carry the controller's rack.
  * </ul>
@@ -88,22 +89,43 @@ public final class Membership implements NetworkChannel {
      */
     public Runnable prepare(KafkaConfig config, String clusterId, Collection<InetSocketAddress> controllers,
                             int lastEpoch, KafkaRaftClient<?> raft) {
-        RescueMarks.requireFinished(Path.of(config.metadataLogDir()));
-        var epochs = ControllerProbe.epochs(config, clusterId, rack == null ? List.of() : controllers);
+        Path directory = Path.of(config.metadataLogDir());
+        RescueMarks.requireFinished(directory);
+        if (rack != null && RescueMarks.isNewVoter(directory, config.nodeId(), lastEpoch)) {
+            requireNoLeader(Survey.take(config, clusterId, controllers).join());
+            return () -> { };
+        }
+        // Other voters may be waiting for this one, so only a controller that needs no votes asks again patiently.
+        var quick = Survey.take(config, clusterId, rack == null ? List.of() : controllers, ControllerProbe.TIMEOUT_MS);
         return () -> {
-            int highest = epochs.join().values().stream().max(Integer::compare).orElse(0);
-            started(highest, lastEpoch, RaftState.isLeader(raft));
+            boolean leads = RaftState.isLeader(raft);
+            int highest = quick.join().highestEpoch();
+            if (leads && controllers.size() > 1) {
+                Survey patient = Survey.take(config, clusterId, quick.join().failures().keySet()).join();
+                highest = Math.max(highest, patient.highestEpoch());
+            }
+            started(highest, lastEpoch, leads);
         };
+    }
+
+    static void requireNoLeader(Survey survey) {
+        if (!survey.leaders().isEmpty()) {
+            throw secondQuorum(String.join(" ", survey.rivalsOf(List.of())) + " This controller was rebuilt as the "
+                + "only voter of a new one.");
+        }
+    }
+
+    private static KafkaException secondQuorum(String evidence) {
+        return new KafkaException(evidence + " It stops instead of leading a second quorum. Keep its data, and follow "
+            + RescueMarks.TWO_QUORUMS + ".");
     }
 
     /** @param leads true for an only voter, which needs no votes */
     void started(int highestEpoch, int lastEpoch, boolean leads) {
         epochOfOthers = highestEpoch;
         if (leads && RescueMarks.isRescueBetween(lastEpoch, highestEpoch)) {
-            throw new KafkaException("This controller is the only voter of a quorum that a rescue has replaced: its "
-                + "log ends in epoch " + lastEpoch + ", and another controller is in epoch " + highestEpoch + ". It "
-                + "stops instead of leading a second quorum. Keep a copy of its metadata log, and follow 'Replace a "
-                + "controller' in " + RescueMarks.PAGE + ".");
+            throw secondQuorum("This controller is the only voter of a quorum that a rescue has replaced: its log ends "
+                + "in epoch " + lastEpoch + ", and another controller is in epoch " + highestEpoch + ".");
         }
         if (leads) {
             wasVoter = true;

@@ -30,6 +30,7 @@ import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 import io.rackspan.controllers.ControllerRack;
 import io.rackspan.controllers.ControllerReport;
 import io.rackspan.controllers.QuorumHealth;
+import io.rackspan.controllers.RivalLeaders;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,8 +53,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Watches the quorum from the active controller. It collects the controllers' racks, checks the voters' addresses,
- * publishes both in metrics and in DescribeQuorum responses, and rejects a conversion that would store a wrong address.
+ * Watches the quorum from the active controller. It collects the controllers' racks, checks the voters' addresses and
+ * looks for a second quorum. It publishes the results in metrics and in DescribeQuorum responses, and rejects a
+ * conversion that would store a wrong address.
  */
 public final class QuorumMonitor implements MetadataPublisher {
 
@@ -72,22 +74,25 @@ public final class QuorumMonitor implements MetadataPublisher {
     private final ListenerName listener;
     private final Map<Integer, String> racks = new ConcurrentHashMap<>();
     private final AddressFaults faults = new AddressFaults(Time.SYSTEM);
+    private final RivalSearch rivals;
     private final KafkaMetricsGroup group = new KafkaMetricsGroup("kafka.controller", "KafkaController");
     private final ScheduledExecutorService thread =
         Executors.newSingleThreadScheduledExecutor(ThreadUtils.createThreadFactory("quorum-monitor", true));
     private volatile QuorumHealth health = QuorumHealth.UNKNOWN;
+    private volatile long brokerRacks;
 
     public QuorumMonitor(KafkaConfig config, String clusterId, KafkaRaftClient<?> raft) {
         this.config = config;
         this.clusterId = clusterId;
         this.raft = raft;
         listener = ListenerName.normalised(config.controllerListenerNames().get(0));
+        rivals = new RivalSearch(Time.SYSTEM, others -> Survey.take(config, clusterId, others));
         racks.put(config.nodeId(), Membership.rackOf(config));
         group.newGauge(OFFLINE, () -> health.down().size());
         group.newGauge(LAGGING, () -> health.lagging().size());
         group.newGauge(UNREACHABLE, () -> health.wrongAddresses().size());
         group.newGauge(OBSERVERS, () -> health.observers().size());
-        group.newGauge(CROWDED, () -> health.crowdedRacks(health.racks()).size());
+        group.newGauge(CROWDED, () -> health.crowdedRacks(health.racks(), brokerRacks).size());
         thread.scheduleWithFixedDelay(this::watch, PERIOD_MS, PERIOD_MS, TimeUnit.MILLISECONDS);
     }
 
@@ -106,6 +111,7 @@ public final class QuorumMonitor implements MetadataPublisher {
         ids.addAll(wrong.keySet());
         ControllerReport.into(response, ids.stream()
             .map(id -> new ControllerReport(id, racks.getOrDefault(id, ""), wrong.getOrDefault(id, ""))).toList());
+        RivalLeaders.into(response, rivals.found());
     }
 
     /** Fails if the request converts a static quorum while the address of a voter does not reach that voter. */
@@ -165,9 +171,13 @@ public final class QuorumMonitor implements MetadataPublisher {
             health = QuorumHealth.of(quorum);
             if (health.voters().isEmpty()) {
                 faults.update(Map.of(), voter -> Optional.empty());
+                rivals.reset();
             } else {
-                checkRunningVoters(RaftState.advertisedVoters(raft).map(this::staticAddresses)
-                    .orElseGet(() -> storedAddresses(quorum)));
+                VoterAddresses addresses = RaftState.advertisedVoters(raft).map(this::staticAddresses)
+                    .orElseGet(() -> storedAddresses(quorum));
+                rivals.update(addresses.others(
+                    QuorumConfig.parseBootstrapServers(config.quorumConfig().bootstrapServers())), health.voters());
+                checkRunningVoters(addresses);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -198,9 +208,12 @@ public final class QuorumMonitor implements MetadataPublisher {
         return "QuorumMonitor";
     }
 
-    /** The monitor is a publisher only so that the controller closes it. */
     @Override
     public void onMetadataUpdate(MetadataDelta delta, MetadataImage image, LoaderManifest manifest) {
+        if (brokerRacks == 0 || delta.clusterDelta() != null) {
+            brokerRacks =
+                image.cluster().brokers().values().stream().flatMap(each -> each.rack().stream()).distinct().count();
+        }
     }
 
     @Override

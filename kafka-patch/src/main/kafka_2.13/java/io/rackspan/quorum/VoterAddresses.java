@@ -11,6 +11,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -48,8 +49,16 @@ record VoterAddresses(int leaderId, Map<ReplicaKey, InetSocketAddress> advertise
             return "which other hosts cannot reach";
         }
         InetSocketAddress used = configured.getOrDefault(voter.id(), address);
-        boolean isUsed = used.getHostString().equals(address.getHostString()) && used.getPort() == address.getPort();
-        return isUsed ? null : ask(voter, address, probe);
+        return isSame(used, address) ? null : ask(voter, address, probe);
+    }
+
+    /** The servers that no voter advertises. */
+    List<InetSocketAddress> others(List<InetSocketAddress> servers) {
+        return servers.stream().filter(at -> advertised.values().stream().noneMatch(own -> isSame(own, at))).toList();
+    }
+
+    private static boolean isSame(InetSocketAddress one, InetSocketAddress other) {
+        return one.getHostString().equals(other.getHostString()) && one.getPort() == other.getPort();
     }
 
     private static boolean isRemote(InetSocketAddress address) {

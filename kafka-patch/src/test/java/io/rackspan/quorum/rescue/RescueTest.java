@@ -10,20 +10,23 @@ import org.apache.kafka.server.util.FileLock;
 
 import io.rackspan.quorum.CommitFile;
 import io.rackspan.quorum.RescueMarks;
+import io.rackspan.quorum.Survey;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -45,7 +48,9 @@ final class RescueTest {
     Path root;
 
     private final List<String> printed = new ArrayList<>();
-    private final Map<InetSocketAddress, Integer> running = new HashMap<>();
+    private final Survey survey = new Survey();
+    private final Map<InetSocketAddress, Integer> running = survey.epochs();
+    private Collection<InetSocketAddress> asked;
     private String interruptAt;
     private StoredNode node;
     private StoredNode other;
@@ -63,8 +68,10 @@ final class RescueTest {
             if (interruptAt != null && line.startsWith(interruptAt)) {
                 throw new CancellationException();
             }
-        }, printed::add, config -> (cluster, addresses) -> running)
-            .run(Arrays.stream(args).map(String::valueOf).toArray(String[]::new));
+        }, printed::add, config -> (cluster, addresses) -> {
+            asked = addresses;
+            return survey;
+        }).run(Arrays.stream(args).map(String::valueOf).toArray(String[]::new));
     }
 
     private int rebuild(Object... options) {
@@ -97,6 +104,7 @@ final class RescueTest {
         assertEquals(InetSocketAddress.createUnresolved("new-" + node.id, 9093),
             loaded.voters().listeners(node.id).address(new ListenerName("CONTROLLER")).orElseThrow());
         assertTrue(loaded.epoch() > RescueMarks.EPOCH_JUMP);
+        assertTrue(Files.exists(node.log.resolve(RescueMarks.voterFile(node.id, loaded.epoch()))));
         return loaded.epoch();
     }
 
@@ -297,8 +305,58 @@ final class RescueTest {
         assertRejected("is running at new-2:9093", "--force");
         running.replaceAll((address, epoch) -> 0);
         assertRescued(List.of("a"));
+        assertTrue(asked.contains(InetSocketAddress.createUnresolved("old-b", 9093)), "it may still have its old name");
         running.put(InetSocketAddress.createUnresolved("new-1", 9093), 0);
         assertRejected("is running at new-1:9093");
+    }
+
+    @Test
+    void openPortThatCannotBeAskedMayBeRunningController() throws IOException {
+        String address;
+        try (ServerSocket open = new ServerSocket(0, 10, InetAddress.getByName("127.0.0.1"))) {
+            address = "127.0.0.1:" + open.getLocalPort();
+            node.set("controller.quorum.bootstrap.servers=" + address).started(true).topics(1, "a");
+            survey.failures().put(InetSocketAddress.createUnresolved("127.0.0.1", open.getLocalPort()), "no login");
+            assertRejected("may be running at " + address, "--force");
+            assertPrinted("no login");
+            assertRejected("Name one of these", "--assume-stopped", "typo:9093");
+            assertRescued(List.of("a"), "--assume-stopped", address);
+        }
+        assertRescued(List.of("a"));
+    }
+
+    @Test
+    void brokerThatHasLostItsDataNeedsForce() throws IOException {
+        other.started(true).topics(1, "a").broker(node);
+        node.set("process.roles=broker,controller", "listeners=PLAINTEXT://new-1:9092,CONTROLLER://new-1:9093");
+        assertEquals(0, rebuild("--from", other.data, "--dry-run"), "no other broker has records to lose");
+        other.broker(other);
+        assertRejected("has lost a log directory", "--from", other.data);
+        node.format(CLUSTER).set("metadata.log.dir=" + Files.createDirectory(root.resolve("new")));
+        assertEquals(0, rebuild("--from", other.data, "--dry-run"), "only the metadata directory is new");
+        node.set("metadata.log.dir=" + node.data);
+        new StoredNode(root, 1).format(CLUSTER);
+        node.set("process.roles=broker,controller", "listeners=PLAINTEXT://new-1:9092,CONTROLLER://new-1:9093");
+        assertRejected("has lost a log directory", "--from", other.data);
+        assertRescued(List.of("a"), "--from", other.data, "--force");
+    }
+
+    @Test
+    void logOfNewEmptyQuorumIsNotTheNewest() throws IOException {
+        node.started(true).broker(node).broker(node).broker(node);
+        other.started(true).topics(1, "a");
+        assertEquals(0, run("inspect", node.data, other.data));
+        assertPrinted("log of a new, empty quorum");
+        assertPrinted("Newest: " + other.data);
+        assertRejected("This node's log has no topics", "--from", other.data);
+    }
+
+    @Test
+    void directoryThatCannotBeFormattedIsFoundBeforeAnyChange() throws IOException {
+        other.started(true).topics(1, "a");
+        Path link = Files.createSymbolicLink(root.resolve("records"), root.resolve("unmounted"));
+        node.set("metadata.log.dir=" + node.data, "log.dirs=" + link);
+        assertRejected("cannot be formatted", "--from", other.data);
     }
 
     @Test

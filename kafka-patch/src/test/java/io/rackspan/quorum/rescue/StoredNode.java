@@ -6,6 +6,7 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
+import org.apache.kafka.common.metadata.RegisterBrokerRecord;
 import org.apache.kafka.common.metadata.TopicRecord;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -113,8 +114,13 @@ final class StoredNode {
         return this;
     }
 
+    /** Registers a node as a broker with its directory. */
+    StoredNode broker(StoredNode broker) throws IOException {
+        return append(epoch, new RegisterBrokerRecord().setBrokerId(broker.id).setLogDirs(List.of(broker.directoryId)));
+    }
+
     private StoredNode append(int newEpoch, ApiMessage message) throws IOException {
-        ApiMessageAndVersion record = new ApiMessageAndVersion(message, (short) 0);
+        ApiMessageAndVersion record = new ApiMessageAndVersion(message, message.highestSupportedVersion());
         ObjectSerializationCache cache = new ObjectSerializationCache();
         ByteBuffer value = ByteBuffer.allocate(MetadataRecordSerde.INSTANCE.recordSize(record, cache));
         MetadataRecordSerde.INSTANCE.write(record, cache, new ByteBufferAccessor(value));

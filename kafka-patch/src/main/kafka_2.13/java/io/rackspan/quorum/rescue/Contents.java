@@ -7,15 +7,21 @@ import org.apache.kafka.common.message.SnapshotFooterRecord;
 import org.apache.kafka.common.message.SnapshotHeaderRecord;
 import org.apache.kafka.common.message.VotersRecord;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
+import org.apache.kafka.common.metadata.RegisterBrokerRecord;
 import org.apache.kafka.common.metadata.RemoveTopicRecord;
 import org.apache.kafka.common.metadata.TopicRecord;
+import org.apache.kafka.common.metadata.UnregisterBrokerRecord;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.raft.Batch;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.MetadataVersion;
 
+import java.net.InetSocketAddress;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -23,7 +29,8 @@ import java.util.stream.Collectors;
 final class Contents {
 
     private final Set<Uuid> topics = new HashSet<>();
-    private String voters = "static";
+    private final Map<Integer, List<Uuid>> brokers = new HashMap<>();
+    private VotersRecord voters = new VotersRecord();
     private long lastWriteMs;
     private boolean hasMetadata;
     private boolean hasFooter;
@@ -51,10 +58,14 @@ final class Contents {
             topics.add(topic.topicId());
         } else if (message instanceof RemoveTopicRecord removal) {
             topics.remove(removal.topicId());
+        } else if (message instanceof RegisterBrokerRecord broker) {
+            brokers.put(broker.brokerId(), broker.logDirs());
+        } else if (message instanceof UnregisterBrokerRecord broker) {
+            brokers.remove(broker.brokerId());
         } else if (message instanceof FeatureLevelRecord feature) {
             hasMetadata |= feature.name().equals(MetadataVersion.FEATURE_NAME);
         } else if (message instanceof VotersRecord record) {
-            voters = describe(record);
+            voters = record;
         } else if (message instanceof SnapshotHeaderRecord header) {
             lastWriteMs = header.lastContainedLogTimestamp();
         } else if (message instanceof SnapshotFooterRecord) {
@@ -73,7 +84,18 @@ final class Contents {
     }
 
     String voters() {
-        return voters;
+        return voters.voters().isEmpty() ? "static" : describe(voters);
+    }
+
+    /** The first address of each voter, which is that of the listener that the quorum uses. */
+    List<InetSocketAddress> voterAddresses() {
+        return voters.voters().stream().flatMap(voter -> voter.endpoints().stream().limit(1))
+            .map(at -> InetSocketAddress.createUnresolved(at.host(), at.port())).toList();
+    }
+
+    /** The ids of the log directories with which each broker has registered; none before metadata version 3.7. */
+    Map<Integer, List<Uuid>> brokers() {
+        return brokers;
     }
 
     long lastWriteMs() {

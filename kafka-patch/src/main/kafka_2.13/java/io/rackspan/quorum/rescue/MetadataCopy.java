@@ -166,6 +166,15 @@ final class MetadataCopy {
         return contents.hasMetadata();
     }
 
+    /** False for the log of controllers that were formatted as a new quorum, whose epoch and end say nothing. */
+    boolean hasTopics() {
+        return contents.topics() > 0;
+    }
+
+    Contents contents() {
+        return contents;
+    }
+
     /** The offset after the last usable record, and that record's epoch. */
     OffsetAndEpoch end() {
         return end;
@@ -214,6 +223,9 @@ final class MetadataCopy {
             lines.add("Last write: " + Instant.ofEpochMilli(contents.lastWriteMs()).truncatedTo(ChronoUnit.SECONDS));
             lines.add("Topics:     " + contents.topics());
             lines.add("Voters:     " + contents.voters());
+            if (!hasTopics()) {
+                lines.add("Warning:    If the cluster had topics, this is the log of a new, empty quorum. Skip it.");
+            }
         } else {
             lines.add("It has no usable metadata.");
         }

@@ -21,6 +21,7 @@ import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
@@ -44,6 +45,7 @@ final class NodeStorage implements AutoCloseable {
 
     private final int nodeId;
     private final Path metadata;
+    private final List<Path> logDirectories;
 
     /** The metadata directory is the last. */
     private final List<Path> directories;
@@ -53,8 +55,9 @@ final class NodeStorage implements AutoCloseable {
     NodeStorage(KafkaConfig config) {
         nodeId = config.nodeId();
         metadata = absolute(config.metadataLogDir());
-        directories = Stream.concat(config.logDirs().stream().map(NodeStorage::absolute)
-            .filter(each -> !each.equals(metadata)).distinct(), Stream.of(metadata)).toList();
+        logDirectories = config.logDirs().stream().map(NodeStorage::absolute).distinct().toList();
+        directories =
+            Stream.concat(logDirectories.stream().filter(each -> !each.equals(metadata)), Stream.of(metadata)).toList();
     }
 
     private static Path absolute(String path) {
@@ -74,6 +77,15 @@ final class NodeStorage implements AutoCloseable {
     /** True if a rescue has only the last step left. */
     boolean isInterrupted() {
         return Files.exists(metadata.resolve(RescueMarks.RESCUED));
+    }
+
+    /** True unless the node has a formatted log directory, and all of these. */
+    boolean lacksLogDirectory(List<Uuid> registered) throws IOException {
+        List<Uuid> present = new ArrayList<>();
+        for (Path directory : logDirectories) {
+            MetadataCopy.identity(directory).flatMap(MetaProperties::directoryId).ifPresent(present::add);
+        }
+        return present.isEmpty() || !present.containsAll(registered);
     }
 
     /** Takes Kafka's locks. A missing lock file shows that no node runs, and is created only if {@code creates}. */
@@ -118,11 +130,21 @@ final class NodeStorage implements AutoCloseable {
             throw new RescueException(metadata + " is not a writable directory. Mount or create it, and run the "
                 + "command as the user that runs Kafka.");
         }
-        Path file = metadata.resolve(MetaPropertiesEnsemble.META_PROPERTIES_NAME);
-        String owner = Files.getOwner(Files.exists(file) ? file : metadata).getName();
-        if ("root".equals(System.getProperty("user.name")) && !owner.equals("root")) {
-            throw new RescueException(metadata + " belongs to user " + owner + ", who could not write to files of "
-                + "root. Run the command as that user.");
+        for (Path directory : directories) {
+            Path file = directory.resolve(MetaPropertiesEnsemble.META_PROPERTIES_NAME);
+            Path existing = file;
+            while (!Files.exists(existing, LinkOption.NOFOLLOW_LINKS)) {
+                existing = existing.getParent();
+            }
+            if (!existing.equals(file) && !(Files.isDirectory(existing) && Files.isWritable(existing))) {
+                throw new RescueException(directory + " cannot be formatted, because " + existing + " is not a "
+                    + "writable directory. Mount or create it, and run the command as the user that runs Kafka.");
+            }
+            String owner = Files.getOwner(existing).getName();
+            if ("root".equals(System.getProperty("user.name")) && !owner.equals("root")) {
+                throw new RescueException(existing + " belongs to user " + owner + ", who could not write to files of "
+                    + "root. Run the command as that user.");
+            }
         }
     }
 
@@ -137,7 +159,7 @@ final class NodeStorage implements AutoCloseable {
     }
 
     /** Writes the usable part of the source and one more segment beside the current log. */
-    void stage(MetadataCopy source, byte[] lastSegment, Consumer<String> progress) throws IOException {
+    void stage(MetadataCopy source, int epoch, byte[] lastSegment, Consumer<String> progress) throws IOException {
         Path partial = metadata.resolve(RescueMarks.PARTIAL);
         Files.createDirectories(partial);
         Utils.flushDir(metadata);
@@ -158,6 +180,7 @@ final class NodeStorage implements AutoCloseable {
         }
         Path last = partial.resolve(String.format(Locale.ROOT, "%020d.log", source.end().offset()));
         Utils.flushFileIfExists(Files.write(last, lastSegment, StandardOpenOption.CREATE_NEW));
+        Files.createFile(partial.resolve(RescueMarks.voterFile(nodeId, epoch)));
         Utils.flushDir(partial);
     }
 

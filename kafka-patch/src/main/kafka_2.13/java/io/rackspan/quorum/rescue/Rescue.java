@@ -7,7 +7,6 @@ import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Endpoint;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.VotersRecord;
-import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.metadata.ListenerInfo;
 import org.apache.kafka.raft.QuorumConfig;
 import org.apache.kafka.server.ProcessRole;
@@ -20,7 +19,6 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,23 +42,18 @@ final class Rescue {
      * @param from       the copy to use, or null for the node's own
      * @param clusterId  the expected cluster id, or null
      * @param aboveEpoch an epoch that some node has seen
-     * @param force      accepts a copy that is known to lack records
+     * @param force      accepts a copy that is known to lack records, and a broker without its data
      */
     record Options(MetadataCopy from, String clusterId, int aboveEpoch, boolean force, boolean dryRun) { }
-
-    /** Asks controllers for their epochs, and omits those that do not respond. */
-    interface Controllers {
-        Map<InetSocketAddress, Integer> epochs(String clusterId, Collection<InetSocketAddress> addresses);
-    }
 
     private final KafkaConfig config;
     private final ListenerInfo listeners;
     private final Options options;
-    private final Controllers controllers;
+    private final RunningControllers controllers;
     private final Instant now;
     private final Consumer<String> out;
 
-    Rescue(KafkaConfig config, Options options, Controllers controllers, Instant now, Consumer<String> out)
+    Rescue(KafkaConfig config, Options options, RunningControllers controllers, Instant now, Consumer<String> out)
             throws IOException, RescueException {
         if (!config.processRoles().contains(ProcessRole.ControllerRole)) {
             throw new RescueException("Node " + config.nodeId() + " is only a broker. Run the command with the "
@@ -84,7 +77,8 @@ final class Rescue {
             String clusterId = clusterId(source);
             Optional<Uuid> formatted = storage.check(clusterId);
             requireComplete(source, own);
-            requireStopped(clusterId);
+            requireBrokerData(source, storage);
+            controllers.requireNone(clusterId, ownAddress(), configured(), source.contents().voterAddresses());
             int epoch = newEpoch(source, own);
             Uuid directory = formatted.orElseGet(DirectoryId::random);
             VotersRecord voters = onlyVoter(directory);
@@ -103,7 +97,8 @@ final class Rescue {
                 storage.finish();
                 source = options.from == null ? storage.read() : source;
             }
-            storage.stage(source, Batches.newQuorum(source.end().offset(), epoch, now.toEpochMilli(), voters), out);
+            byte[] newQuorum = Batches.newQuorum(source.end().offset(), epoch, now.toEpochMilli(), voters);
+            storage.stage(source, epoch, newQuorum, out);
             if (formatted.isEmpty()) {
                 out.accept("Formatting " + storage.metadata());
                 storage.format(clusterId, directory);
@@ -144,26 +139,33 @@ final class Rescue {
             doubts.add("this node saw a later change committed");
         }
         if (!doubts.isEmpty()) {
-            String text = "The copy " + source.name() + " is incomplete: " + String.join("; ", doubts) + ".";
-            if (!options.force) {
-                throw new RescueException(text + " Choose the newest intact copy. --force uses this one and discards "
-                    + "the later metadata, which can lose topics and acknowledged records.");
-            }
-            out.accept("Warning: " + text);
+            boolean isOwnEmpty =
+                source.damage().isEmpty() && source.hasTopics() && own.hasMetadata() && !own.hasTopics();
+            requireForce("The copy " + source.name() + " may be incomplete: " + String.join("; ", doubts) + ".",
+                isOwnEmpty ? "This node's log has no topics. If it was formatted as a new quorum after the loss, "
+                    + "--force replaces that log and loses nothing."
+                : "Choose the newest intact copy. --force uses this one and discards the later metadata, which can "
+                    + "lose topics and acknowledged records.");
         }
     }
 
-    /** A node that waits for a quorum has not always taken its locks. A new, empty controller is in epoch 0. */
-    private void requireStopped(String clusterId) throws RescueException {
-        Map<InetSocketAddress, Integer> epochs = controllers.epochs(clusterId,
-            Stream.concat(configured().stream(), Stream.of(ownAddress())).distinct().toList());
-        List<String> running = epochs.keySet().stream().filter(at -> epochs.get(at) > 0 || at.equals(ownAddress()))
-            .map(Rescue::format).sorted().toList();
-        if (!running.isEmpty()) {
-            throw new RescueException("A controller of this cluster is running at " + String.join(" and ", running)
-                + ". Stop all controllers first, or there could be two quorums. If the quorum has a leader, it needs "
-                + "no rescue.");
+    /** This node's broker starts with the quorum, so the operator cannot elect another replica first. */
+    private void requireBrokerData(MetadataCopy source, NodeStorage storage) throws IOException, RescueException {
+        Map<Integer, List<Uuid>> brokers = source.contents().brokers();
+        if (config.processRoles().contains(ProcessRole.BrokerRole) && brokers.containsKey(config.nodeId())
+                && brokers.size() > 1 && storage.lacksLogDirectory(brokers.get(config.nodeId()))) {
+            requireForce("Node " + config.nodeId() + " is also a broker, and has lost a log directory. Kafka can "
+                + "elect its empty replicas, and the other replicas then discard their records.",
+                "Rebuild a node that still has its data, or a dedicated controller with a new node.id. --force uses "
+                + "this node anyway.");
         }
+    }
+
+    private void requireForce(String doubt, String advice) throws RescueException {
+        if (!options.force) {
+            throw new RescueException(doubt + " " + advice);
+        }
+        out.accept("Warning: " + doubt);
     }
 
     private int newEpoch(MetadataCopy source, MetadataCopy own) throws IOException, RescueException {
@@ -188,8 +190,8 @@ final class Rescue {
 
     private void warnOfSettings() {
         if (!configured().contains(ownAddress())) {
-            out.accept("Warning: this controller advertises " + format(ownAddress()) + ", which is not in its list of "
-                + "controllers. Check that every node reaches it at that address.");
+            out.accept("Warning: this controller advertises " + RunningControllers.format(ownAddress()) + ", which is "
+                + "not in its list of controllers. Check that every node reaches it at that address.");
         }
         if (config.quorumConfig().bootstrapServers().isEmpty()) {
             out.accept("Warning: the new quorum is dynamic. Replace controller.quorum.voters with "
@@ -207,9 +209,5 @@ final class Rescue {
         return Stream.concat(QuorumConfig.parseBootstrapServers(quorum.bootstrapServers()).stream(),
                 QuorumConfig.parseVoterConnections(quorum.voters()).values().stream())
             .map(at -> InetSocketAddress.createUnresolved(at.getHostString(), at.getPort())).toList();
-    }
-
-    private static String format(InetSocketAddress address) {
-        return Utils.formatAddress(address.getHostString(), address.getPort());
     }
 }

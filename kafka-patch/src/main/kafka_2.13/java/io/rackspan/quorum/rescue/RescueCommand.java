@@ -8,8 +8,8 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.server.logger.LoggingController;
 
-import io.rackspan.quorum.ControllerProbe;
 import io.rackspan.quorum.RescueMarks;
+import io.rackspan.quorum.Survey;
 
 import net.sourceforge.argparse4j.ArgumentParsers;
 import net.sourceforge.argparse4j.impl.Arguments;
@@ -19,6 +19,8 @@ import net.sourceforge.argparse4j.inf.Namespace;
 import net.sourceforge.argparse4j.inf.Subparser;
 import net.sourceforge.argparse4j.inf.Subparsers;
 import net.sourceforge.argparse4j.internal.HelpScreenException;
+
+import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.nio.file.FileSystem;
@@ -43,20 +45,21 @@ public final class RescueCommand {
 
     private final Consumer<String> out;
     private final Consumer<String> err;
-    private final Function<KafkaConfig, Rescue.Controllers> controllers;
+    private final Function<KafkaConfig, RunningControllers.Surveyor> surveyor;
     private final List<FileSystem> archives = new ArrayList<>();
 
-    RescueCommand(Consumer<String> out, Consumer<String> err, Function<KafkaConfig, Rescue.Controllers> controllers) {
+    RescueCommand(Consumer<String> out, Consumer<String> err,
+                  Function<KafkaConfig, RunningControllers.Surveyor> surveyor) {
         this.out = out;
         this.err = err;
-        this.controllers = controllers;
+        this.surveyor = surveyor;
     }
 
     public static void main(String[] args) {
-        // The controllers are expected to be down.
-        LoggingController.logLevel(NetworkClient.class.getName(), "ERROR");
+        // The controllers are expected to be down. Only a logger that exists can get another level.
+        LoggingController.logLevel(LoggerFactory.getLogger(NetworkClient.class).getName(), "OFF");
         System.exit(new RescueCommand(System.out::println, System.err::println,
-            config -> (cluster, addresses) -> ControllerProbe.epochs(config, cluster, addresses).join()).run(args));
+            config -> (cluster, addresses) -> Survey.take(config, cluster, addresses).join()).run(args));
     }
 
     int run(String... args) {
@@ -101,7 +104,7 @@ public final class RescueCommand {
         }
         if (copies.size() > 1) {
             copies.stream().filter(MetadataCopy::hasMetadata)
-                .max(Comparator.comparing(MetadataCopy::end, MetadataCopy.ORDER)
+                .max(Comparator.comparing(MetadataCopy::hasTopics).thenComparing(MetadataCopy::end, MetadataCopy.ORDER)
                     .thenComparing(copy -> copy.damage().isEmpty()))
                 .ifPresent(newest -> out.accept("Newest: " + newest.name()));
         }
@@ -115,7 +118,8 @@ public final class RescueCommand {
             && Files.isSameFile(own, directory(from));
         new Rescue(config, new Rescue.Options(isOwn ? null : open(from), options.getString("cluster_id"),
             options.getInt("above_epoch"), options.getBoolean("force"), options.getBoolean("dry_run")),
-            controllers.apply(config), Instant.now(), out).run();
+            new RunningControllers(surveyor.apply(config), options.getList("assume_stopped")), Instant.now(), out)
+            .run();
     }
 
     private static KafkaConfig config(Namespace options) throws RescueException {
@@ -165,7 +169,10 @@ public final class RescueCommand {
         rebuild.addArgument("--from").metavar("COPY").help("Use this copy instead of its own: " + COPY + ".");
         rebuild.addArgument("--dry-run").action(Arguments.storeTrue()).help("Check everything, but change nothing.");
         rebuild.addArgument("--force").action(Arguments.storeTrue())
-            .help("Use a copy that is damaged, or older than the controller's own.");
+            .help("Use a copy that is damaged or older than the controller's own, or a broker that has lost its data.");
+        rebuild.addArgument("--assume-stopped").metavar("HOST:PORT").action(Arguments.append())
+            .setDefault(new ArrayList<String>())
+            .help("This address accepts connections, but no controller runs there.");
         rebuild.addArgument("--cluster-id").metavar("ID")
             .help("The expected cluster id. Required if the copy has no meta.properties.");
         rebuild.addArgument("--above-epoch").metavar("N").type(Integer.class).setDefault(0)

@@ -8,6 +8,7 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData.TopicData;
 
 import io.rackspan.controllers.ControllerReport;
 import io.rackspan.controllers.QuorumHealth;
+import io.rackspan.controllers.RivalLeaders;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Voter;
 import io.rackspan.tools.racks.common.CapturedOutput;
@@ -29,6 +30,7 @@ final class QuorumWarningsTest {
 
     private final PartitionData quorum = new PartitionData().setLeaderId(101).setHighWatermark(50);
     private final List<ControllerReport> reports = new ArrayList<>();
+    private final List<String> rivals = new ArrayList<>();
     private boolean isStatic;
 
     private static ReplicaState fetching(int id) {
@@ -46,10 +48,14 @@ final class QuorumWarningsTest {
         }
     }
 
-    private CapturedOutput assertStatus(int exitCode, String... kinds) throws Exception {
-        QuorumHealth health = QuorumHealth.of(ControllerReport.into(
+    private QuorumHealth health() {
+        return QuorumHealth.of(RivalLeaders.into(ControllerReport.into(
             new DescribeQuorumResponseData().setTopics(List.of(new TopicData().setPartitions(List.of(quorum)))),
-            reports));
+            reports), rivals));
+    }
+
+    private CapturedOutput assertStatus(int exitCode, String... kinds) throws Exception {
+        QuorumHealth health = health();
         ClusterView view = Views.of(3, true, "abc", health.voters().stream()
             .map(id -> new Voter(id, health.racks().get(id), !health.down().contains(id))).toList(),
             Views.topic("t", Map.of(), Views.partition(List.of(1, 2, 3))));
@@ -126,5 +132,13 @@ final class QuorumWarningsTest {
         }
         voters("aab");
         assertStatus(0, "controllers-share-rack").assertContains("Controllers 101, 102 are in rack a");
+        assertEquals(Map.of(), health().crowdedRacks(health().racks(), 1), "the metric in a cluster with one rack");
+    }
+
+    @Test
+    void secondQuorumIsFailure() throws Exception {
+        voters("a");
+        rivals.add("Controller 102 leads another quorum.");
+        assertStatus(1, "second-quorum").assertContains("needs a repair", rivals.get(0));
     }
 }

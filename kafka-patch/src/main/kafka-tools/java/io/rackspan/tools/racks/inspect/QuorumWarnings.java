@@ -21,6 +21,7 @@ import java.util.stream.Collectors;
 /** Turns the state of the controller quorum into warnings, the most urgent first. */
 record QuorumWarnings(QuorumHealth health, boolean isStatic) {
 
+    private static final String SECOND_QUORUM = "second-quorum";
     private static final String WRONG_ADDRESS = "wrong-controller-address";
     private static final String TOO_FEW = "too-few-voters";
     private static final String PAGE = "docs/operations/controllers.md";
@@ -38,12 +39,15 @@ record QuorumWarnings(QuorumHealth health, boolean isStatic) {
 
     /** A sentence for the verdict if the quorum is weaker than its running controllers suggest. */
     static Optional<String> defect(Output output) {
-        return output.warnings().stream().map(Output.Warning::kind).filter(List.of(WRONG_ADDRESS, TOO_FEW)::contains)
-            .findFirst().map(__ -> "The controller quorum needs a repair.");
+        return output.warnings().stream().map(Output.Warning::kind)
+            .filter(List.of(SECOND_QUORUM, WRONG_ADDRESS, TOO_FEW)::contains).findFirst()
+            .map(__ -> "The controller quorum needs a repair.");
     }
 
     /** @param namesStopped false if the report already names the controllers that are down */
     void addTo(Output output, ClusterView view, boolean namesStopped) {
+        health.rivals().forEach(text -> output.warn(SECOND_QUORUM, text + " Brokers that follow different quorums "
+            + "can lose acknowledged records. Follow 'Two quorums' in " + PAGE + "."));
         if (!isStatic) {
             health.wrongAddresses().values().forEach(text -> output.warn(WRONG_ADDRESS, text + " The next election "
                 + "can fail. Correct its advertised.listeners or the network, and keep the active controller "
@@ -85,11 +89,9 @@ record QuorumWarnings(QuorumHealth health, boolean isStatic) {
     private void addCrowdedRacks(Output output, ClusterView view) {
         Map<Integer, String> racks = view.voters().stream().filter(voter -> voter.rack() != null)
             .collect(Collectors.toMap(Voter::id, Voter::rack));
-        if (view.racks().size() > 1) {
-            health.crowdedRacks(racks).forEach((rack, voters) -> output.warn("controllers-share-rack",
-                subject(voters, "is", "are") + " in " + Outage.racks(List.of(rack)) + ", so the quorum cannot survive "
-                + "the loss of that rack. Spread the controllers over three racks."));
-        }
+        health.crowdedRacks(racks, view.racks().size()).forEach((rack, voters) -> output.warn("controllers-share-rack",
+            subject(voters, "is", "are") + " in " + Outage.racks(List.of(rack)) + ", so the quorum cannot survive "
+            + "the loss of that rack. Spread the controllers over three racks."));
     }
 
     private static String subject(List<Integer> ids, String singular, String plural) {
