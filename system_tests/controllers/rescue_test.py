@@ -16,7 +16,11 @@ from system_tests.lib.base import RackTest
 from system_tests.lib.failed_starts import EXITS, LOST_METADATA, start_fails, wait_exit
 from system_tests.lib.outages import EVERY_ORDER, SECONDS, TWO_SITES
 
-_ALLOWED = (*outages.ALLOWED, EXITS)
+_LOST_LEADER = Allowed(
+    r"Unexpected error BROKER_NOT_AVAILABLE in (ADD|REMOVE)_RAFT_VOTER response",
+    "a joining controller can first ask the lost leader that it remembers; it then finds the new one",
+)
+_ALLOWED = (*outages.ALLOWED, EXITS, _LOST_LEADER)
 _ASSIGNMENT = [[1, 2], [2, 1]]
 _BOOTSTRAP = "controller.quorum.bootstrap.servers"
 _ELECTED = "Completed transition to Leader"
