@@ -132,12 +132,13 @@ def lose_volumes(cluster: Cluster, out: Path, progress: Progress) -> None:
 def roll_back(cluster: Cluster, out: Path, progress: Progress) -> None:
     """Helm rejects impossible changes. A change that breaks brokers stops after the first, and is rolled back."""
     a, b, c = ZONES
-    for error, values in {
+    impossible: dict[str, Object] = {
         "cannot change in a StatefulSet": {"brokers": {"storage": {"size": "200Gi"}}},
         "has the zone zone-c": {"zones": [a, b, c | {"zone": "zone-d"}]},
         "these values leave 0": {"zones": [a, b, c | {"name": "d"}]},
         "Keep controllers.replicas": {"controllers": {"replicas": 5, "zones": list("abcde")}},
-    }.items():
+    }
+    for error, values in impossible.items():
         expect_failure(error, partial(cluster.helm, "upgrade", values=values, wait=False))
     before, first = cluster.uids(), BROKERS[100]
 
