@@ -24,4 +24,5 @@ done
 mount --make-rshared /
 
 containerd --config containerd.toml &
-exec kubelet --config kubelet.json "$@"
+# A kubelet exits if containerd is still loading its state, and relies on being restarted.
+until kubelet --config kubelet.json "$@"; do sleep 1; done
