@@ -56,7 +56,8 @@ def test_bin_and_libs_are_those_of_the_distribution(root: Path) -> None:
 def test_all_settings_are_conffiles_and_keep_data_below_var(root: Path) -> None:
     listed = (root / "DEBIAN/conffiles").read_text().splitlines()
     assert listed == sorted(f"/{p.relative_to(root)}" for p in (root / "etc").rglob("*") if p.is_file())
-    official = {f"/etc/rackspan-kafka/{p.relative_to(BUILT / 'config')}" for p in (BUILT / "config").rglob("*.*")}
+    config = BUILT / "config"
+    official = {f"/etc/rackspan-kafka/{p.relative_to(config)}" for p in config.rglob("*") if p.is_file()}
     assert set(listed) == official | {"/etc/default/rackspan-kafka", "/etc/default/rackspan-kafka-controller"}
     for name in ("server", "broker", "controller"):
         text = (root / f"etc/rackspan-kafka/{name}.properties").read_text()
