@@ -19,7 +19,7 @@ minInsyncRacks: 2
 minInsyncReplicas: 2
 replicationFactor: 3  # of internal topics, and the default of other topics
 settings:  # more settings of all nodes, such as log.retention.hours: 24
-  # A lost pod's address never answers. With Kafka's 10 s, a broker can wait for a lost controller until it is fenced.
+  # A replaced pod's former address never answers, and Kafka would wait 10 to 30 s before it tries the new one.
   socket.connection.setup.timeout.ms: 1000
   socket.connection.setup.timeout.max.ms: 2000
 settingsSecretName: ""  # a Secret with KAFKA_ variables, for settings that are secret

@@ -5,6 +5,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.VoteRequestData;
 import org.apache.kafka.common.metadata.ConfigRecord;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
@@ -24,6 +25,7 @@ import org.apache.kafka.raft.ElectionState;
 import org.apache.kafka.raft.Endpoints;
 import org.apache.kafka.raft.FileQuorumStateStore;
 import org.apache.kafka.raft.KafkaRaftClient;
+import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.raft.MetadataLogConfig;
 import org.apache.kafka.raft.NetworkChannel;
 import org.apache.kafka.raft.QuorumConfig;
@@ -59,12 +61,14 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Kafka's Raft client on a mock clock. Voters 1 and 3 follow voter 2, whose fetches all end with a disconnection. */
+/** Kafka's Raft client on a mock clock. Voters 1 and 3 and a broker follow voter 2, which answers no fetch. */
 final class EarlyElectionTest {
 
     private static final int LEADER = 2;
+    private static final int BROKER = 9;
     private static final int EPOCH = 7;
     private static final long STEP_MS = 10;
     private static final ListenerName LISTENER = new ListenerName("CONTROLLER");
@@ -86,12 +90,16 @@ final class EarlyElectionTest {
     private static final class Channel implements NetworkChannel {
 
         private final List<VoteRequestData> votes = new ArrayList<>();
+        private final List<RaftRequest.Outbound> unanswered = new ArrayList<>();
+        private boolean isSilent;
         private int correlationId;
 
         @Override
         public void send(RaftRequest.Outbound request) {
             if (request.data() instanceof VoteRequestData vote) {
                 votes.add(vote);
+            } else if (isSilent) {
+                unanswered.add(request);
             } else {
                 request.completion.complete(new RaftResponse.Inbound(request.correlationId(),
                     RaftUtil.errorResponse(ApiKeys.forId(request.data().apiKey()), Errors.BROKER_NOT_AVAILABLE),
@@ -214,5 +222,58 @@ final class EarlyElectionTest {
         configure(3, 2, true);
         long waitedMs = runUntilVote(5000);
         assertTrue(waitedMs > EarlyElection.REST_MS && waitedMs < 2 * EarlyElection.REST_MS, waitedMs + " ms");
+    }
+
+    private void followSilentLeader(int nodeId) throws IOException {
+        channel.isSilent = true;
+        follow(nodeId, refusingAddress());
+    }
+
+    private List<Integer> askedNodes() {
+        return channel.unanswered.stream().map(request -> request.destination().id()).sorted().toList();
+    }
+
+    /** Voter 1 rejects the fetch that it was sent, and names this leader. */
+    private void nameLeader(int leader, int epoch) {
+        var request = channel.unanswered.stream().filter(each -> each.destination().id() == 1).findAny().orElseThrow();
+        channel.unanswered.remove(request);
+        var partition = new FetchResponseData.PartitionData().setErrorCode(Errors.FENCED_LEADER_EPOCH.code());
+        partition.currentLeader().setLeaderId(leader).setLeaderEpoch(epoch);
+        var response = new FetchResponseData().setResponses(List.of(new FetchResponseData.FetchableTopicResponse()
+            .setTopicId(Uuid.METADATA_TOPIC_ID).setPartitions(List.of(partition))));
+        request.completion.complete(new RaftResponse.Inbound(request.correlationId(), response, request.destination()));
+        poll();
+    }
+
+    @Test
+    void brokerAsksTheOtherVotersOnceItsFetchIsOverdue() throws IOException {
+        followSilentLeader(BROKER);
+        runUntilVote(LeaderSearch.OVERDUE_MS - STEP_MS);
+        assertEquals(List.of(LEADER), askedNodes());
+        runUntilVote(3 * LeaderSearch.REPEAT_MS);
+        assertEquals(List.of(1, LEADER, 3), askedNodes());
+    }
+
+    /** A slow leader, an election that is still open, and a voter that lags. */
+    @ParameterizedTest
+    @CsvSource({"2, 7", "-1, 8", "3, 6"})
+    void brokerKeepsItsFetchUntilAVoterNamesANewerLeader(int leader, int epoch) throws IOException {
+        followSilentLeader(BROKER);
+        runUntilVote(LeaderSearch.OVERDUE_MS);
+        nameLeader(leader, epoch);
+        assertFalse(channel.unanswered.get(0).completion.isDone());
+        runUntilVote(LeaderSearch.REPEAT_MS);
+        nameLeader(3, EPOCH + 1);
+        assertEquals(new LeaderAndEpoch(OptionalInt.of(3), EPOCH + 1), client.leaderAndEpoch());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 3, 2, true", "9, 0, 2, true", "9, 2, 2, true", "9, 3, 1, true", "9, 3, 2, false"})
+    void searchNeedsAnObserverLevelThreeRacksAndTheSetting(int nodeId, int level, int racks, boolean isEnabled)
+            throws IOException {
+        followSilentLeader(nodeId);
+        configure(level, racks, isEnabled);
+        runUntilVote(2 * LeaderSearch.OVERDUE_MS);
+        assertEquals(List.of(LEADER), askedNodes());
     }
 }

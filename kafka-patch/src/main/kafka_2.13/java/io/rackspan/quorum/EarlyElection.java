@@ -4,6 +4,7 @@ package io.rackspan.quorum;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -44,6 +45,7 @@ import java.util.function.Supplier;
  *
  * <p>This is the Raft client's network channel. It gives the local client the request that a resigning leader would
  * have sent, which changes only that timer. The pre-vote still needs a majority that has lost the leader too.
+ * Observers learn the result of an election from {@link LeaderSearch}.
  */
 public final class EarlyElection implements NetworkChannel, MetadataPublisher {
 
@@ -65,6 +67,7 @@ public final class EarlyElection implements NetworkChannel, MetadataPublisher {
     private final Supplier<KafkaRaftClient<?>> raft;
     private final Scheduler scheduler;
     private final Time time;
+    private final LeaderSearch search;
     private final AtomicBoolean isBusy = new AtomicBoolean();
     private volatile MetadataImage image = MetadataImage.EMPTY;
 
@@ -77,6 +80,7 @@ public final class EarlyElection implements NetworkChannel, MetadataPublisher {
         this.raft = raft;
         this.scheduler = scheduler;
         this.time = time;
+        this.search = new LeaderSearch(channel, () -> raft.get().leaderAndEpoch(), this::votersToAsk, scheduler, time);
     }
 
     @Override
@@ -87,7 +91,16 @@ public final class EarlyElection implements NetworkChannel, MetadataPublisher {
                 disconnected(request.destination());
             }
         });
+        if (request.data() instanceof FetchRequestData && !isVoter(nodeId)) {
+            search.watch(request);
+        }
         channel.send(request);
+    }
+
+    private List<Node> votersToAsk() {
+        MetadataImage now = image;
+        return !isEnabled(now) ? List.of() : now.cluster().controllers().keySet().stream()
+            .flatMap(id -> raft.get().voterNode(id, listenerName()).stream()).toList();
     }
 
     private void disconnected(Node node) {
