@@ -3,24 +3,32 @@
 from __future__ import annotations
 
 import zlib
-from collections.abc import Mapping
-from functools import cache
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cache, partial
 from typing import Any
 
 import pyarrow as pa
 from kafka.record.default_records import DefaultRecordBatch
 
 from harness.cluster.kafka_cluster import KafkaCluster
-from harness.cluster.node import KafkaNode
 from harness.common.errors import RackspanError
 from harness.common.wait import Pending, wait_for
 from harness.recording.log_files import batches
 from harness.recording.payload import content
-from harness.recording.segment_files import segments, settled_segments
+from harness.recording.segment_files import settled_segments
 from harness.run_folder.run_folder import RunFolder, arrow_schema
 
 Row = dict[str, Any]
-Assignment = Mapping[int, list[int]]  # partition -> broker ids
+Assignment = Mapping[int, Sequence[int]]  # partition -> broker ids
+
+
+@dataclass(frozen=True)
+class BrokerLogs:
+    """A broker's name, and a function that returns the segments of one of its logs, such as `orders-0`."""
+
+    node: str
+    segments: Callable[[str], list[bytes]]
 
 
 def read_replicas(
@@ -31,11 +39,19 @@ def read_replicas(
     Returns whether they came to the same end in time: if not, they are filed as they are, for the checker to say how
     they differ. A log that cannot be read gets no note, so that the check counts as not made.
     """
+    logs = {n.id: BrokerLogs(n.name, partial(settled_segments, cluster.node(n.name))) for n in cluster.plan.brokers}
+    return file_replicas(logs, run, topic, assignment, seconds)
+
+
+def file_replicas(
+    logs: Mapping[int, BrokerLogs], run: RunFolder, topic: str, assignment: Assignment, seconds: float
+) -> bool:
+    """Like `read_replicas`, for any brokers whose logs can be read. `logs` has them by broker id."""
     same = True
     try:
         wait_for(
             f"the replicas of {topic} to reach the same end offset",
-            lambda: _alike(cluster, topic, assignment),
+            lambda: _alike(logs, topic, assignment),
             seconds,
             every=0.5,
         )
@@ -44,10 +60,9 @@ def read_replicas(
     for partition, brokers in sorted(assignment.items()):
         parsed = cache(_records)  # replicas mostly have the same bytes
         for broker in brokers:
-            node = _broker(cluster, broker)
-            read = settled_segments(node, f"{topic}-{partition}")
+            read = logs[broker].segments(f"{topic}-{partition}")
             records = parsed(tuple(read))
-            place = {"topic": topic, "partition": partition, "node": node.name, "broker": broker}
+            place = {"topic": topic, "partition": partition, "node": logs[broker].node, "broker": broker}
             if len(records):
                 run.add_replicas(_at(place, records), f"{topic}-{partition}-{broker}")
             run.event("note", "replica", "point", place | {"end_offset": _end_of(records, read)})
@@ -84,18 +99,14 @@ def rows_of(data: bytes) -> list[Row]:
     return rows
 
 
-def _alike(cluster: KafkaCluster, topic: str, assignment: Assignment) -> bool | Pending:
+def _alike(logs: Mapping[int, BrokerLogs], topic: str, assignment: Assignment) -> bool | Pending:
     for partition, brokers in sorted(assignment.items()):
-        ends = {broker: _end(_broker(cluster, broker), topic, partition) for broker in brokers}
+        ends = {broker: _end(logs[broker].segments(f"{topic}-{partition}")) for broker in brokers}
         if len(set(ends.values())) > 1:
             return Pending(f"{topic}-{partition} end offsets by broker: {ends}")
     return True
 
 
-def _end(node: KafkaNode, topic: str, partition: int) -> int:
-    found = [b for data in segments(node, f"{topic}-{partition}") for b in batches(data)[-1:]]
+def _end(segments: list[bytes]) -> int:
+    found = [b for data in segments for b in batches(data)[-1:]]
     return found[-1].last + 1 if found else 0
-
-
-def _broker(cluster: KafkaCluster, broker: int) -> KafkaNode:
-    return cluster.node(next(n.name for n in cluster.plan.brokers if n.id == broker))

@@ -7,6 +7,7 @@ import subprocess
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import Any, Protocol
 
@@ -15,14 +16,13 @@ import pyarrow as pa
 from harness.admin.topics import Topics
 from harness.benchmark.load_clients import ClientTarget, LoadClients, load_clients
 from harness.common.progress import Progress
-from harness.common.wait import Pending, wait_for
 from harness.load.client import LoadClient
 from harness.load.resident import resident_client
-from harness.recording.log_files import METADATA, batches
+from harness.recording.log_files import METADATA
 from harness.recording.metadata_timeline import timeline
 from harness.recording.observer import Observer
 from harness.recording.readback import read_back
-from harness.recording.replica_logs import rows_of
+from harness.recording.replica_logs import BrokerLogs, file_replicas
 from harness.run_folder.run_folder import RunFolder, arrow_schema
 from harness.soak.checker_process import CheckerProcess
 from harness.soak.cycle import commits, cycle_producers, moves_on
@@ -143,25 +143,12 @@ def judged_load(cluster: Cluster, name: str, out: Path, progress: Progress, *, p
 
 
 def _read_replicas(cluster: Cluster, run: RunFolder, topic: str, assignment: Assignment) -> None:
-    log_dirs = {broker: cluster.log_dir(pod) for broker, pod in cluster.brokers.items()}
+    def segments(log_dir: Path, log: str) -> list[bytes]:
+        return [file.read_bytes() for file in sorted((log_dir / log).glob("*.log"))]
 
-    def segments(partition: int, broker: int) -> list[bytes]:
-        return [file.read_bytes() for file in sorted((log_dirs[broker] / f"{topic}-{partition}").glob("*.log"))]
-
-    def end(partition: int, broker: int) -> int:
-        return max((batch.last + 1 for data in segments(partition, broker) for batch in batches(data)), default=-1)
-
-    def alike() -> bool | Pending:
-        ends = [{end(partition, broker) for broker in brokers} for partition, brokers in enumerate(assignment)]
-        return all(len(found) == 1 for found in ends) or Pending(f"end offsets by partition: {ends}")
-
-    wait_for(f"the replicas of {topic} to reach the same end offset", alike, 300, every=1)
-    for partition, brokers in enumerate(assignment):
-        for broker in brokers:
-            place = {"topic": topic, "partition": partition, "node": cluster.brokers[broker], "broker": broker}
-            rows = [place | row for data in segments(partition, broker) for row in rows_of(data)]
-            run.add_replicas(pa.Table.from_pylist(rows, arrow_schema("replicas")), f"{topic}-{partition}-{broker}")
-            run.event("note", "replica", "point", place | {"end_offset": end(partition, broker)})
+    logs = {id_: BrokerLogs(name, partial(segments, cluster.log_dir(name))) for id_, name in cluster.brokers.items()}
+    alike = file_replicas(logs, run, topic, dict(enumerate(assignment)), 300)
+    expect(alike, f"the replicas of {topic} to reach the same end offset", f"the notes `replica` in {run.path}")
 
 
 def _read_timeline(cluster: Cluster, run: RunFolder, topics: set[str]) -> list[dict[str, Any]]:

@@ -16,13 +16,13 @@ from harness.common.wait import Pending, wait_for
 from harness.distribution.locate import Distribution
 from harness.lab.helm import CHART
 from harness.lab.kubernetes import KubernetesLab, Object, is_ready
-from system_tests.labs.stage import expect
+from system_tests.labs.stage import SLOW, expect
 
 BROKERS = {100: "kafka-a-100", 200: "kafka-b-200", 300: "kafka-c-300"}
 CONTROLLERS = {number: f"kafka-controller-{number}" for number in range(3)}
-SLOW = 1800  # seconds for a start or a rolling restart on a busy machine
 WAIT = ("--wait", f"--timeout={SLOW}s")  # options of Helm
 ZONES = [zone | {"brokers": 1} for zone in yaml.safe_load((CHART / "values.yaml").read_text())["zones"]]
+_BOOTSTRAP = ("--bootstrap-server", "kafka:9092")
 
 
 def expect_failure(text: str, action: Callable[[], object]) -> None:
@@ -107,14 +107,16 @@ class Cluster:
 
     def tool(self, *arguments: str, stdin: str = "") -> str:
         """Runs a Kafka tool in a broker's pod, as the documentation does."""
-        command = ("env", "KAFKA_HEAP_OPTS=", *arguments, "--bootstrap-server", "kafka:9092")
-        return self.lab.kubectl("exec", "--stdin", "service/kafka", "--", *command, stdin=stdin)
+        return self._exec(*arguments, *_BOOTSTRAP, stdin=stdin)
 
     def quorum(self, *options: str) -> dict[str, str]:
         """The fields that kafka-metadata-quorum.sh prints, such as LeaderId."""
-        command = ("kafka-metadata-quorum.sh", "--bootstrap-server", "kafka:9092", *options, "describe", "--status")
-        printed = self.lab.kubectl("exec", "service/kafka", "--", "env", "KAFKA_HEAP_OPTS=", *command)
+        printed = self._exec("kafka-metadata-quorum.sh", *_BOOTSTRAP, *options, "describe", "--status")
         return dict(re.findall(r"(?m)^(\w+):\s+(.*)$", printed))
+
+    def _exec(self, *command: str, stdin: str = "") -> str:
+        in_broker = ("exec", "--stdin", "service/kafka", "--", "env", "KAFKA_HEAP_OPTS=")
+        return self.lab.kubectl(*in_broker, *command, stdin=stdin)
 
     def replace_volume(self, pod: str) -> None:
         """Kills a pod and gives its successor an empty volume, with the documented commands."""

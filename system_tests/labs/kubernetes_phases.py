@@ -12,16 +12,8 @@ from harness.common.wait import wait_for
 from harness.lab.helm import CONFIG
 from harness.lab.kubernetes import Object
 from system_tests.labs.judged_load import judged_load
-from system_tests.labs.kubernetes_cluster import (
-    BROKERS,
-    CONTROLLERS,
-    SLOW,
-    WAIT,
-    ZONES,
-    Cluster,
-    expect_failure,
-)
-from system_tests.labs.stage import expect
+from system_tests.labs.kubernetes_cluster import BROKERS, CONTROLLERS, WAIT, ZONES, Cluster, expect_failure
+from system_tests.labs.stage import SLOW, expect
 from system_tests.lib.releases import THIRD, release
 
 _CLUSTER_ID = "u1f0mCSBTk6UBl3gqAEYdg"

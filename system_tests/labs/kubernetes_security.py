@@ -11,9 +11,9 @@ import yaml
 from harness.common.progress import Progress
 from harness.common.wait import wait_for
 from harness.lab.helm import CONFIG
-from system_tests.labs.kubernetes_cluster import BROKERS, CONTROLLERS, SLOW, Cluster, expect_failure
+from system_tests.labs.kubernetes_cluster import BROKERS, CONTROLLERS, Cluster, expect_failure
 from system_tests.labs.kubernetes_phases import expect_voters
-from system_tests.labs.stage import expect
+from system_tests.labs.stage import SLOW, expect
 
 _ADMIN_FILE = "/etc/kafka/client/client.properties"
 _ADMIN = ("--command-config", _ADMIN_FILE)

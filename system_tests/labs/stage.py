@@ -15,6 +15,8 @@ from harness.common.process_tree import end_on_signals, end_with_parent
 from harness.common.progress import Progress
 from harness.lab.sandbox import obstacle
 
+SLOW = 1800  # seconds for a start or a rolling restart on a busy machine
+
 
 def expect(holds: object, what: str, observed: object) -> None:
     """Raises RackspanError unless the first argument is true."""

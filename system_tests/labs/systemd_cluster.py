@@ -14,6 +14,7 @@ from harness.common.wait import Pending, wait_for
 from harness.distribution.locate import Distribution
 from harness.lab.sandbox import Sandbox
 from harness.lab.systemd_machine import Machine
+from system_tests.labs.stage import SLOW
 
 HOSTS = ("kafka-a", "kafka-b", "kafka-c")
 HOME = "/usr/share/rackspan-kafka"
@@ -23,7 +24,6 @@ CONTROLLER_UNIT = "rackspan-kafka-controller"
 # Six nodes share the processors of one machine.
 JVM = {"KAFKA_HEAP_OPTS": "-Xmx384m", "KAFKA_JVM_PERFORMANCE_OPTS": "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"}
 EXPORTS = "".join(f"export {name}='{value}'\n" for name, value in JVM.items())
-SLOW = 1800  # seconds for a start or a rolling restart on a busy machine
 
 
 def readme_commands(heading: str) -> list[str]:
