@@ -44,10 +44,16 @@ SELECTED = (
     "system_tests/sites/cut_link_test.py::CutLink.test_with_the_controller_in_a_third_location",
     "system_tests/upgrade/release_test.py::ReleaseUpgrade.test_release_3_is_upgraded_and_starts_again_after_a_crash",
 )
-# Files in the folders of SAFETY that run in the shards, because a test of --safety covers most of what they check.
+# Files in the folders of SAFETY that run in the shards.
 SHARDED = (
+    # A test of --safety covers most of what these check.
     "system_tests/recovery/preferred_leader_test.py",  # its test in SELECTED
     "system_tests/upgrade/formatted_test.py",  # rolling_test
+    # These need an earlier release, which takes minutes.
+    "system_tests/upgrade/full_load_test.py",
+    "system_tests/upgrade/older_stock_test.py",
+    "system_tests/upgrade/release_test.py",
+    "system_tests/upgrade/unversioned_test.py",
 )
 # The remaining system tests form two stages of about the same length. Other folders than these belong to ACKS_TESTS.
 RACK_FOLDERS = ("proposals", "rack_outage", "upgrade")
@@ -307,8 +313,6 @@ def _safety_tests(name: str) -> list[str]:
 def _safety_stage(file: Path) -> str | None:
     if str(file) in SHARDED:
         return None
-    if "system_tests.lib.releases" in (project_root() / file).read_text(encoding="utf-8"):
-        return None  # tests of earlier releases take minutes
     return next((name for name, folders in SAFETY.items() if file.parts[1] in folders), None)
 
 
