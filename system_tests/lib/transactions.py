@@ -92,7 +92,7 @@ class Transactions:
             consumer.assign(places)
 
             def read() -> bool:
-                for record in consumer.consume(1000, 0.2):
+                for record in consumer.consume(100_000, 0.2):
                     if (error := record.error()) and error.code() == KafkaError._PARTITION_EOF:
                         ended.add(record.partition())
                     elif not error and (value := record.value()):

@@ -44,6 +44,14 @@ def test_files_are_those_of_the_official_archive_and_our_own(folder: str, distri
     assert found == set(official) | OWN[folder][distribution]
 
 
+def test_configuration_and_manual_name_the_exporter_that_is_shipped() -> None:
+    distribution = find("rackspan")
+    files = [*(distribution.home / "config").rglob("*"), *(project_root() / "docs").rglob("*.md")]
+    text = "".join(file.read_text() for file in files if file.is_file())
+    assert distribution.metrics_agent
+    assert set(re.findall(r"jmx_prometheus_javaagent-[\d.]+jar", text)) == {distribution.metrics_agent.name}
+
+
 def test_security_policy_names_the_updated_libraries() -> None:
     policy = (project_root() / "SECURITY.md").read_text()
     assert [new for _, new in UPDATED.values() if new not in policy] == []
