@@ -14,6 +14,8 @@
  * <p>{@link io.rackspan.transaction.TransactionPipelining} is the switch. It is read when an append or a request
  * begins, and never by the code that guards or ends one, so it can change at any moment.
  *
+ * <p>{@link io.rackspan.transaction.StalledJobs} works around a defect of librdkafka, regardless of that switch.
+ *
  * <h2>Locks</h2>
  * <p>An addition takes the lock of its transactional id before any lock of Kafka. No callback takes it.
  */
