@@ -52,6 +52,18 @@ final class FullLeaderTest {
     }
 
     @Test
+    void nothingMovesWhenTheLeaderIsFirstToReportThatSharedStorageIsFull() {
+        try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
+            for (int round = 0; round < 2; round++) {
+                cluster.lowSpace = List.of(low(1, true));
+                cluster.run(500);
+                assertEquals(List.of(), elected(cluster, low(1, true), low(2, true), low(3, true)));
+                elected(cluster);
+            }
+        }
+    }
+
+    @Test
     void nothingMovesWhenSpaceIsFreedInTurn() {
         try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
             elected(cluster, low(1, true), low(2, true), low(3, true));

@@ -31,12 +31,16 @@ final class DiskReports {
     /** Retention frees the disks of all replicas at about the same time, and the first must not take all leaders. */
     private static final long ROOM_MS = 2000;
 
+    /** Brokers measure and report at different moments, so shared storage seems to fill up on one of them first. */
+    private static final long SKEW_MS = 1000;
+
     /** @param workingSinceMs the first of the unbroken series of heartbeats that reported no stall, or this one */
     private record Report(long atMs, long workingSinceMs, List<BadDirectory> bad, List<LowSpace> low,
                           List<SlowDirectory> slow) { }
 
     private final Map<Integer, Report> reports = new ConcurrentSkipListMap<>();
     private final Map<Uuid, Long> lastLowMs = new HashMap<>();
+    private final Map<Uuid, Long> lowSinceMs = new HashMap<>();
     private final Time time;
 
     DiskReports(Time time) {
@@ -49,7 +53,12 @@ final class DiskReports {
         Report before = current(heartbeat.brokerId());
         boolean continues = before != null && !stalls(before.bad) && !stalls(bad);
         List<LowSpace> low = LowSpace.in(heartbeat);
-        low.forEach(each -> lastLowMs.put(each.directory(), nowMs));
+        for (LowSpace each : low) {
+            Long previousMs = lastLowMs.put(each.directory(), nowMs);
+            if (previousMs == null || before == null || previousMs < before.atMs) {
+                lowSinceMs.put(each.directory(), nowMs);
+            }
+        }
         reports.put(heartbeat.brokerId(),
             new Report(nowMs, continues ? before.workingSinceMs : nowMs, bad, low, SlowDirectory.in(heartbeat)));
     }
@@ -72,10 +81,14 @@ final class DiskReports {
         return report != null && report.atMs - report.workingSinceMs >= durationMs;
     }
 
-    /** True if the broker has for a while reported neither a stall nor little space in that directory. */
-    boolean hasRoom(int broker, Uuid directory) {
+    /**
+     * True if the broker has for a while reported neither a stall nor little space in that directory, and still did so
+     * after another broker's directory {@code full} had run short.
+     */
+    boolean hasRoom(int broker, Uuid directory, Uuid full) {
         Long lowMs = lastLowMs.get(directory);
-        return hasWorkedFor(broker, ROOM_MS) && (lowMs == null || reports.get(broker).atMs - lowMs >= ROOM_MS);
+        return hasWorkedFor(broker, ROOM_MS) && (lowMs == null || reports.get(broker).atMs - lowMs >= ROOM_MS)
+            && reports.get(broker).atMs - lowSinceMs.get(full) >= SKEW_MS;
     }
 
     List<Uuid> fullDirectories(int broker) {

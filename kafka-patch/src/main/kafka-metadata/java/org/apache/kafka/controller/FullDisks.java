@@ -60,9 +60,10 @@ final class FullDisks {
 
     private Optional<ApiMessageAndVersion> move(TopicIdPartition id, List<Uuid> full) {
         PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
-        if (!full.contains(partition.directory(partition.leader))) {
+        Uuid own = partition.directory(partition.leader);
+        if (!full.contains(own)) {
             return Optional.empty();
         }
-        return moves.move(id, List.of(), replica -> reports.hasRoom(replica, partition.directory(replica)));
+        return moves.move(id, List.of(), replica -> reports.hasRoom(replica, partition.directory(replica), own));
     }
 }
