@@ -15,7 +15,7 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.file_system import disk_low, disks_of, mount_disks, reserve_of
-from system_tests.lib import acks, expect, outages, printed
+from system_tests.lib import acks, expect, outages, printed, values
 from system_tests.lib.base import RackTest
 from system_tests.lib.bulk import BulkProducer, expect_once_in_order
 from system_tests.lib.kafka_racks import ask
@@ -105,6 +105,24 @@ class FullDisk(RackTest):
             wait_for("the move to complete", (image.directory / "moved-0").exists, SECONDS)
             writers.wait_writable()
             writers.finish()
+
+    @needs_disks("ext4")
+    def test_the_only_broker_with_room_is_not_to_be_stopped(self) -> None:
+        """Its ISR looks like that of an isolated leader, but a stop would only discard its acks=1 records."""
+        with self.racks(self.spec("a:1,b:1,c:1", settings=_SETTINGS), outages.ALLOWED, shared=False) as kafka:
+            mount_brokers(kafka, _BYTES)
+            self._create(kafka, "orders")
+            kafka.kafka.wait_in_sync()
+            with disk_low(kafka.kafka, "b1", 0.3, events=self.run), disk_low(kafka.kafka, "c1", 0.3, events=self.run):
+                wait_warning(kafka, "full-directory", *(kafka.node(name).data_dir for name in ("b1", "c1")))
+                written = values.write(kafka, "orders", "order", 5, acks="1")
+                wait_for("the followers to leave", lambda: self.topics(kafka).in_sync("orders") == 1, SECONDS)
+                status = kafka.try_tool("kafka-racks.sh", "status", seconds=SECONDS).out
+                assert "is full" in status and "ok-to-stop" not in status, status
+                code, answer = ask(kafka, "ok-to-stop", "1")
+                assert (code, [each["waitFor"] for each in answer["obstacles"]]) == (1, [[2, 3]]), answer
+            kafka.kafka.wait_in_sync()
+            values.expect_logs(kafka, {"orders": written})
 
     @needs_disks("ext4")
     def test_compaction_needs_more_space_than_is_left(self) -> None:

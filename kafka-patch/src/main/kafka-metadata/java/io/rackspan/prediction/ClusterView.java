@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -38,8 +39,17 @@ public record ClusterView(short level, boolean elr, SortedMap<Integer, Broker> b
     public static final Set<String> SETTINGS = Set.of(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, LevelSettings.MIN_RACKS, LevelSettings.ACTION,
         TopicConfig.ACKS_ALL_SCOPE_CONFIG, TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG);
 
-    /** A registered broker; `rack` is {@link Racks#UNNAMED} for one without broker.rack. */
-    public record Broker(int id, String rack, boolean fenced) { }
+    /**
+     * A registered broker; `rack` is {@link Racks#UNNAMED} for one without broker.rack.
+     *
+     * @param diskBlocked true if one of its log directories is known to be full or hung
+     */
+    public record Broker(int id, String rack, boolean fenced, boolean diskBlocked) {
+
+        public Broker(int id, String rack, boolean fenced) {
+            this(id, rack, fenced, false);
+        }
+    }
 
     /** A voter; `rack` is null if it is not known. `alive` if it follows the leader of the quorum, or is it. */
     public record Voter(int id, String rack, boolean alive) { }
@@ -137,6 +147,11 @@ public record ClusterView(short level, boolean elr, SortedMap<Integer, Broker> b
         return registered != null && !registered.fenced;
     }
 
+    /** Those of the replicas whose brokers run, and have no log directory that is known to be full or hung. */
+    public List<Integer> ableToStore(Collection<Integer> replicas) {
+        return replicas.stream().filter(replica -> isAlive(replica) && !brokers.get(replica).diskBlocked).toList();
+    }
+
     public int span(Collection<Integer> replicas) {
         return Racks.span(replicas, this::rackOf);
     }
@@ -161,6 +176,13 @@ public record ClusterView(short level, boolean elr, SortedMap<Integer, Broker> b
             if (racks.contains(broker.rack))
                 found.add(broker.id);
         return found;
+    }
+
+    /** Adds the brokers with a full or hung log directory, which the metadata does not show. */
+    public ClusterView withBlockedDisks(Collection<Integer> blocked) {
+        SortedMap<Integer, Broker> marked = new TreeMap<>(brokers);
+        marked.replaceAll((id, broker) -> new Broker(id, broker.rack, broker.fenced, blocked.contains(id)));
+        return new ClusterView(level, elr, marked, defaults, topics, voters);
     }
 
     public ClusterView withTopics(SortedMap<String, Topic> others) {

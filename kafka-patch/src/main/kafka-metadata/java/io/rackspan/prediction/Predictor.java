@@ -79,7 +79,7 @@ public final class Predictor {
     private boolean mayResume() {
         return rule.settings().minRacks() > 1 && partition.leader() != NONE && rule.refusal(partition.isr()) != null
             && isr.isEmpty() && !candidates.isEmpty() && (hasSet() || isEligibleComplete())
-            && rule.refusal(left(partition.replicas())) == null;
+            && rule.refusal(view.ableToStore(left(partition.replicas()))) == null;
     }
 
     /** The first change of an ISR that suffices empties the list of eligible replicas. */

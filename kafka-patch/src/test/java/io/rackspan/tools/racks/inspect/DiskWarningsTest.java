@@ -7,7 +7,10 @@ import io.rackspan.failover.BadDirectory;
 import io.rackspan.failover.LowSpace;
 import io.rackspan.failover.SlowDirectory;
 import io.rackspan.prediction.ClusterView;
+import io.rackspan.prediction.Loss;
 import io.rackspan.tools.racks.common.CapturedOutput;
+import io.rackspan.tools.racks.common.Outage;
+import io.rackspan.tools.racks.common.Reach;
 import io.rackspan.tools.racks.common.Views;
 
 import org.junit.jupiter.api.Test;
@@ -17,6 +20,8 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** status names bad directories, and fails only for one that affects writes. */
 final class DiskWarningsTest {
@@ -77,6 +82,25 @@ final class DiskWarningsTest {
         CapturedOutput output = low(true, new BadDirectory(1, "/disk", BadDirectory.FAILED));
         output.assertContains("has failed, and its disk is full");
         output.assertOmits("Replace");
+    }
+
+    @Test
+    void stopDoesNotCountOnAnInSyncReplicaWithABlockedDisk() {
+        ClusterView view = Views.of("abc",
+            Views.topic("t", Map.of(Views.MIN_REPLICAS, "2"), Views.partition(List.of(1, 2, 3), 1, 2, 3)))
+            .withBlockedDisks(List.of(3));
+        assertEquals(List.of(List.of(3)), StopCheck.obstacles(view, Loss.ofBrokers(List.of(1))).stream()
+            .map(StopCheck.Obstacle::waitFor).toList());
+        assertEquals(List.of(), StopCheck.obstacles(view, Loss.ofBrokers(List.of(3))));
+    }
+
+    @Test
+    void sitesWithBlockedDisksAreNotTakenToBeCutOff() {
+        ClusterView view = Views.of("ab", Views.topic("t", Map.of(), Views.partition(List.of(1, 2), 1)),
+            Views.topic("u", Map.of(), Views.partition(List.of(2, 1), 2)));
+        assertTrue(new Outage(view, view.topics().values(), Reach.ALL).areSitesApart());
+        ClusterView full = view.withBlockedDisks(List.of(1, 2));
+        assertFalse(new Outage(full, full.topics().values(), Reach.ALL).areSitesApart());
     }
 
     @Test

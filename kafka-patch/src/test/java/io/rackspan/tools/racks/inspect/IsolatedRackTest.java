@@ -50,6 +50,13 @@ final class IsolatedRackTest {
     }
 
     @Test
+    void followersWithBlockedDisksAreNotCutOff() throws Exception {
+        ClusterView view = view("aabc", WITH_ELR).withBlockedDisks(List.of(3));
+        assertEquals(Verdict.NO, okToStop(view, 1, 2));
+        status(view).assertOmits("ok-to-stop");
+    }
+
+    @Test
     void whatIfSaysThatWritesMayResume() throws Exception {
         Prediction then = Views.without(view("aabc", WITH_ELR), "a", false);
         assertEquals(List.of(4, Verdict.UNKNOWN, Verdict.YES), List.of(then.leader(), then.writable(), then.safe()));

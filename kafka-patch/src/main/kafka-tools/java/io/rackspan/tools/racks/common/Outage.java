@@ -65,7 +65,7 @@ public final class Outage {
         return view.racks().size() == 2 && topics.stream().flatMap(topic -> topic.partitions().stream())
             .filter(partition -> partition.leader() >= 0 && partition.adding().isEmpty())
             .filter(partition -> view.span(partition.isr()) == 1
-                && view.span(partition.replicas().stream().filter(view::isAlive).toList()) == 2)
+                && view.span(view.ableToStore(partition.replicas())) == 2)
             .map(partition -> view.rackOf(partition.leader())).distinct().count() == 2;
     }
 

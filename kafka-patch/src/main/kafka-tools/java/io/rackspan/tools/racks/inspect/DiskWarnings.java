@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Turns the brokers' reports on their log directories into warnings, the most urgent first. */
 record DiskWarnings(List<BadDirectory> bad, List<LowSpace> low, List<SlowDirectory> slow) {
@@ -42,6 +43,12 @@ record DiskWarnings(List<BadDirectory> bad, List<LowSpace> low, List<SlowDirecto
             case SLOW -> "A slow disk delays writes";
             default -> null;
         }).stream()).findFirst();
+    }
+
+    /** The brokers with a directory that is full or hung. */
+    List<Integer> blockedBrokers() {
+        return Stream.concat(bad.stream().filter(BadDirectory::isHung).map(BadDirectory::broker),
+            low.stream().filter(LowSpace::isFull).map(LowSpace::broker)).toList();
     }
 
     /** @param running the brokers that are not fenced */

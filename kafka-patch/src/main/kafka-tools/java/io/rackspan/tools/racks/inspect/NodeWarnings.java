@@ -22,24 +22,46 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import java.util.function.BiConsumer;
 
 /** Warnings about disks, which the state of the partitions does not show. */
-final class NodeWarnings {
+public final class NodeWarnings {
 
     private static final int TIMEOUT_MS = 3000;
     private static final int BROKERS_ASKED = 3;
+    private static final String UNKNOWN = "unknown-directories";
 
     private NodeWarnings() {
     }
 
-    /** Warns of failed, hung, full and slow log directories. */
-    static void addDisks(Invocation call, ClusterView view) throws InterruptedException, UsageException {
+    /** Warns of failed, hung, full and slow log directories, and returns the view with the full and hung ones. */
+    static ClusterView addDisks(Invocation call, ClusterView view) throws InterruptedException, UsageException {
+        return withDisks(call, view, (disks, running) -> disks.addTo(call.output(), view, running));
+    }
+
+    /** Reads the cluster with its full and hung log directories, as {@link StopCheck} needs it. */
+    public static ClusterView readWithDisks(Invocation call)
+            throws ExecutionException, InterruptedException, UsageException {
+        return withDisks(call, call.read(), (disks, running) -> { });
+    }
+
+    private static ClusterView withDisks(Invocation call, ClusterView view,
+                                         BiConsumer<DiskWarnings, List<Integer>> report)
+            throws InterruptedException, UsageException {
+        if (view.level() == 0) {
+            return view;
+        }
         try {
             Collection<Node> running =
                 call.admin().describeCluster(new DescribeClusterOptions().timeoutMs(TIMEOUT_MS)).nodes().get();
-            read(call, running).addTo(call.output(), view, running.stream().map(Node::id).toList());
+            DiskWarnings disks = read(call, running);
+            report.accept(disks, running.stream().map(Node::id).toList());
+            return view.withBlockedDisks(disks.blockedBrokers());
         } catch (IOException | ExecutionException e) {
-            call.output().warn("unknown-directories", "The state of the log directories is unknown: " + e.getMessage());
+            if (call.output().warnings().stream().noneMatch(warning -> warning.kind().equals(UNKNOWN))) {
+                call.output().warn(UNKNOWN, "The state of the log directories is unknown: " + e.getMessage());
+            }
+            return view;
         }
     }
 

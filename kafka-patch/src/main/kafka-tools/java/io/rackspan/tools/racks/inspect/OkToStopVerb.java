@@ -75,7 +75,8 @@ public final class OkToStopVerb implements Verb {
         if (wait < 0) {
             throw new UsageException("--wait must be 0 or more seconds, but is " + wait + ".");
         }
-        Check check = Invocation.await(TimeUnit.SECONDS.toMillis(wait), () -> check(call.read(), request),
+        Check check = Invocation.await(TimeUnit.SECONDS.toMillis(wait),
+            () -> check(NodeWarnings.readWithDisks(call), request),
             now -> now.obstacles.isEmpty() ? now.loss.brokers().containsAll(call.output().reach().silent())
                 : !mayWait(now.obstacles));
         return print(request, check, call.output());

@@ -87,9 +87,7 @@ public final class StatusVerb implements Verb {
     @Override
     public int run(Invocation call) throws ExecutionException, InterruptedException, UsageException {
         ClusterReader.Snapshot snapshot = call.snapshot();
-        ClusterView view = call.located(snapshot.view());
-        if (view.level() > 0)
-            NodeWarnings.addDisks(call, view);
+        ClusterView view = NodeWarnings.addDisks(call, call.located(snapshot.view()));
         QuorumWarnings.read(call, view).addTo(call.output(), view, call.output().isJson());
         return run(view, call.selectedTopics(view), snapshot.unenforced(), call.output());
     }

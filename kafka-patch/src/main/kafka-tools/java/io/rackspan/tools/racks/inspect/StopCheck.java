@@ -66,6 +66,25 @@ public final class StopCheck {
         Verdict answer = answer(now, then, !Collections.disjoint(partition.isr(), loss.brokers()));
         if (answer != Verdict.YES)
             found.add(new Obstacle(topic.name(), partition.index(), answer, then.reason() + advice(partition, loss), waitFor(view, topic, partition, loss)));
+        else
+            addBlockedDisks(found, view, topic, partition, loss);
+    }
+
+    /** A replica on a full or hung disk stays in the ISR of an idle partition, but cannot store the next write. */
+    private static void addBlockedDisks(List<Obstacle> found, ClusterView view, Topic topic, Partition partition,
+                                        Loss loss) {
+        List<Integer> able = view.ableToStore(partition.isr());
+        List<Integer> blocked = partition.isr().stream()
+            .filter(replica -> view.isAlive(replica) && !able.contains(replica) && !loss.has(replica)).toList();
+        if (blocked.isEmpty()) {
+            return;
+        }
+        LeaderRule rule = new LeaderRule(view, topic, partition);
+        List<Integer> left = able.stream().filter(replica -> !loss.has(replica)).toList();
+        if (rule.refusal(able) == null && rule.refusal(left) != null) {
+            found.add(new Obstacle(topic.name(), partition.index(), Verdict.NO,
+                "writes would depend on a broker with a full or hung disk; see kafka-racks.sh status", blocked));
+        }
     }
 
     /** What helps where all members of an electable set would go at once. */

@@ -6,6 +6,7 @@ import io.rackspan.prediction.ClusterView.Voter;
 import io.rackspan.protocol.Racks;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.connect.Invocation;
+import io.rackspan.tools.racks.inspect.NodeWarnings;
 
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeMetadataQuorumOptions;
@@ -41,7 +42,7 @@ final class AdminRollCluster implements RollCluster {
 
     @Override
     public Observation read() throws ExecutionException, InterruptedException, UsageException {
-        ClusterView view = call.read();
+        ClusterView view = NodeWarnings.readWithDisks(call);
         var options = new DescribeClusterOptions().includeFencedBrokers(true).timeoutMs(REQUEST_MS);
         var brokers = call.admin().describeCluster(options).nodes();
         QuorumInfo quorum = quorum(REQUEST_MS);
