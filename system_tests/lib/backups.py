@@ -24,6 +24,11 @@ def back_up(node: KafkaNode, name: str) -> None:
     _run(node, copy, name)
 
 
+def copy_later(node: KafkaNode, name: str, entry: str) -> None:
+    """Adds the current state of a file or a partition to a backup, as if the copy had reached it only now."""
+    _run(node, f'tar -C "$DIR" --sparse -rf "$BACKUP/logs.tar" {shlex.quote(entry)}', name)
+
+
 def restore(node: KafkaNode, name: str) -> None:
     """Restores the files of a stopped node into its emptied directory."""
     unpack, mark = _commands(_RESTORE)
@@ -35,6 +40,12 @@ def restore_snapshot(node: KafkaNode, name: str) -> None:
     _, mark = _commands(_RESTORE)
     overwrite = 'for a in "$BACKUP"/*.tar; do tar -C "$DIR" --overwrite --exclude=meta.properties -xf "$a"; done'
     _run(node, f"{overwrite}\n{mark}", name)
+
+
+def set_compacted_aside(node: KafkaNode, bootstrap: str) -> None:
+    """Prepares a restored broker for its start in a running cluster."""
+    (move,) = _commands("Restore one node")
+    _run(node, exports({"BROKERS": bootstrap}) + move)
 
 
 def newest(nodes: Iterable[KafkaNode]) -> KafkaNode:

@@ -11,7 +11,7 @@ from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import Acks, LoadService
 from harness.recording.log_errors import Allowed
 from harness.recording.segments import stored
-from system_tests.lib import acks, backups, expect, outages
+from system_tests.lib import acks, backups, expect, outages, transactions, values
 from system_tests.lib.base import RackTest
 from system_tests.lib.outages import SECONDS, TWO_RACKS
 
@@ -24,7 +24,7 @@ _ALLOWED = (
 
 
 class Backup(RackTest):
-    """Three racks with a broker each. All backups are copies of running nodes."""
+    """Racks with a broker each. All backups are copies of running nodes."""
 
     def test_a_restored_broker_waits_for_the_complete_replicas(self) -> None:
         """The last leader goes back to a snapshot without a reboot, while the other brokers are down."""
@@ -78,6 +78,28 @@ class Backup(RackTest):
                 sent.append(self._write(kafka, f"restored-{name}", name))
             self._expect_records(kafka, kept)
 
+    def test_a_partition_on_the_root_of_a_volume_is_copied_later_than_the_transaction_log(self) -> None:
+        """A new transactional id works. The backup skips lost+found, which only root may read."""
+        single = {"transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1}
+        with self.racks(self.spec("a:1", settings=single), _ALLOWED, shared=False) as kafka:
+            node = kafka.node("a1")
+            self.topics(kafka).create("orders", [[1]])
+            values.in_data_dir(node, "mkdir -m 0 lost+found")
+            _commit(kafka, "job")
+            values.expect_logs(kafka, {"orders": ["value"]})
+            backups.back_up(node, "backup")
+            values.in_data_dir(node, "rmdir lost+found")
+            for _ in range(3):
+                _commit(kafka, "job")
+            values.expect_logs(kafka, {"orders": ["value"] * 4})
+            backups.copy_later(node, "backup", "orders-0")
+            kafka.kafka.kill(node.name)
+            backups.restore(node, "backup")
+            assert "lost+found" not in values.in_data_dir(node, "ls")
+            kafka.kafka.start(node.name)
+            _commit(kafka, "restored-job")
+            values.expect_logs(kafka, {"orders": ["value"] * 5})
+
     def _write(self, kafka: KafkaRacks, name: str, topic: str) -> Acks:
         sent = self.produce(kafka, name, topic, 30)
         expect.all_acknowledged(sent, 30)
@@ -91,6 +113,10 @@ class Backup(RackTest):
             for partition in range(len(_ASSIGNMENT)):
                 a, b, c = (stored(node, topic, partition) for node in kafka.kafka.select("brokers"))
                 assert a == b == c, f"the replicas of {topic}-{partition} differ"
+
+
+def _commit(kafka: KafkaRacks, transactional_id: str) -> None:
+    transactions.begun(kafka, transactional_id, "orders").commit_transaction(SECONDS)
 
 
 def _acknowledged(producer: LoadService, least: int) -> Acks:
