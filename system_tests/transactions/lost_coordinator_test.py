@@ -47,7 +47,7 @@ class LostCoordinator(RackTest):
                     producer.produce(TOPIC, b"value")
                     assert producer.flush(SECONDS) == 0, "not acknowledged"
                     commit_slowly(producer, consumer, offset)
-                assert len(kafka.logged("a1", CLOSED)) == 1
+                assert len(kafka.logged("a1", CLOSED, ["server.log"])) == 1
                 expect_committed(self, kafka, TOPIC, 3)
                 assert consumer.committed([TopicPartition(TOPIC, 0)], SECONDS)[0].offset == 3
 
