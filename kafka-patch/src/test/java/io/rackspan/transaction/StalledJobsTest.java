@@ -92,6 +92,17 @@ final class StalledJobsTest {
         assertEquals(2, closingsAfter(StalledJobs.STALL_MS));
     }
 
+    @Test
+    void closesAgainIfTheOffsetsWereAddedBeforeTheMove() {
+        addOffsets("librdkafka");
+        moveCoordinator(3, 2);
+        assertEquals(1, closingsAfter(StalledJobs.STALL_MS));
+        for (int transaction = 0; transaction < 2; transaction++) {
+            addOffsets("librdkafka");
+            assertEquals(2, closingsAfter(StalledJobs.STALL_MS));
+        }
+    }
+
     @ParameterizedTest
     @CsvSource({"confluent-kafka-go, 1, 2, 1, 1", "rust-rdkafka, 3, 2, 1, 1", "apache-kafka-java, 3, 2, 1, 0",
         "librdkafka, 0, 2, 1, 0", "librdkafka, 3, 1, 1, 0", "librdkafka, 3, 2, 0, 0"})

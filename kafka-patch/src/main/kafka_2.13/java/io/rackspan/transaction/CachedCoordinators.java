@@ -35,25 +35,31 @@ public final class CachedCoordinators {
     }
 
     /**
-     * Returns a check for {@link StalledJobs}, or null for other clients. It is true once for each job and each leader
-     * epoch of its offsets partition, so a job that only takes long to commit does not keep losing its connection.
+     * Returns a check for {@link StalledJobs}, or null for other clients. It remembers each positive answer, so that a
+     * job that only takes long to commit does not keep losing its connection.
      */
     public BooleanSupplier refreshCheck(ClientInformation client, String transactionalId, TopicPartition offsets) {
-        boolean isAffected = LIBRDKAFKA.matcher(client.softwareName() + " " + client.softwareVersion()).find();
-        return isAffected ? () -> claimRefresh(new Job(transactionalId, offsets)) : null;
+        if (!LIBRDKAFKA.matcher(client.softwareName() + " " + client.softwareVersion()).find()) {
+            return null;
+        }
+        int epochOfAddition = coordinatorEpoch(offsets);
+        return () -> claimRefresh(new Job(transactionalId, offsets), epochOfAddition);
     }
 
-    private synchronized boolean claimRefresh(Job job) {
+    private synchronized boolean claimRefresh(Job job, int epochOfAddition) {
         RackRules rules = metadata.rackRules();
-        if (RackRules.isOff(rules) || !rules.requiresRacks()) {
+        if (RackRules.isOff(rules) || !rules.requiresRacks()
+                || coordinatorEpoch(job.offsets()) <= Objects.requireNonNullElse(refreshedEpochs.get(job), 0)) {
             return false;
         }
-        int epoch = metadata.getLeaderAndIsr(job.offsets().topic(), job.offsets().partition())
-            .filter(state -> state.leader() >= 0).map(LeaderAndIsr::leaderEpoch).orElse(0);
-        if (epoch <= Objects.requireNonNullElse(refreshedEpochs.get(job), 0)) {
-            return false;
-        }
-        refreshedEpochs.put(job, epoch);
+        // If the coordinator has moved since, the former one may have taken the offsets, and the job looks up nothing.
+        refreshedEpochs.put(job, epochOfAddition);
         return true;
+    }
+
+    /** 0 without a leader, since there is no coordinator to find then. */
+    private int coordinatorEpoch(TopicPartition offsets) {
+        return metadata.getLeaderAndIsr(offsets.topic(), offsets.partition())
+            .filter(state -> state.leader() >= 0).map(LeaderAndIsr::leaderEpoch).orElse(0);
     }
 }
