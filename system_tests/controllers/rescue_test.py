@@ -20,7 +20,11 @@ _LOST_LEADER = Allowed(
     r"Unexpected error BROKER_NOT_AVAILABLE in (ADD|REMOVE)_RAFT_VOTER response",
     "a joining controller can first ask the lost leader that it remembers; it then finds the new one",
 )
-_ALLOWED = (*outages.ALLOWED, EXITS, _LOST_LEADER)
+_FORMER_VOTER = Allowed(
+    r"Unexpected error VOTER_NOT_FOUND in UPDATE_RAFT_VOTER response",
+    "an old controller announces its address as a voter until it has fetched the records of the rescue",
+)
+_ALLOWED = (*outages.ALLOWED, EXITS, _LOST_LEADER, _FORMER_VOTER)
 _ASSIGNMENT = [[1, 2], [2, 1]]
 _BOOTSTRAP = "controller.quorum.bootstrap.servers"
 _ELECTED = "Completed transition to Leader"
