@@ -122,6 +122,18 @@ final class TwoSitesTest {
         assertEquals(List.of(2, 1), cluster.elected);
     }
 
+    /** An idle connection can deliver one more request through a cut in the other direction. */
+    @Test
+    void aLateRequestOfTheOtherSiteDoesNotHoldUpARequestedElection() {
+        cutTheLink();
+        cluster.alterIsr(3, B, null);
+        cluster.run(10_000);
+        A.forEach(broker -> cluster.broker(broker).contacts.fetchedBy(4));
+        cluster.run(2500);
+        cluster.prefer(3, 1, 2, 3, 4);
+        assertEquals(List.of(1), cluster.elected);
+    }
+
     @Test
     void anEligibleReplicaThatOnlyLagsIsNotElected() {
         cluster.alterIsr(2, B, null);

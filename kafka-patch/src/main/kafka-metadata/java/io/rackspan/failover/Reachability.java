@@ -109,10 +109,18 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
      * merely slow to respond is still heard through its own fetches.
      */
     public boolean isCutOff(int follower, int leader) {
+        return isCutOffEvenIfExcused(follower, leader) && silentMs(follower, leader) > 0;
+    }
+
+    /**
+     * Like {@link #isCutOff}, for an election that somebody has requested. One request that passes a one-way cut looks
+     * like the end of a blackout, and its {@linkplain Contact#excused excuse} can last for half a minute.
+     */
+    public boolean isCutOffEvenIfExcused(int follower, int leader) {
         long limitMs = 2L * settings.timeoutMs();
         Contact contact = contact(follower, leader);
-        return contact != null && contact.unansweredMs() >= limitMs && silentMs(follower, leader) >= limitMs
-            && isHeard(leader) && brokers.get(leader).steadyMs >= limitMs;
+        return contact != null && contact.unansweredMs() >= limitMs && contact.silentMs() >= limitMs
+            && brokers.get(follower).steadyMs >= limitMs && isHeard(leader) && brokers.get(leader).steadyMs >= limitMs;
     }
 
     /** True if the witness reports recent fetch traffic from the other broker. */

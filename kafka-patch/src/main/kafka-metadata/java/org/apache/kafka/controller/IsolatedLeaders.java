@@ -81,19 +81,20 @@ final class IsolatedLeaders {
     Optional<ApiMessageAndVersion> electPreferred(TopicIdPartition id, Reachability view) {
         PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
         int preferred = partition.preferredReplica();
-        if (!view.settings().handsOver() || !view.isCutOff(preferred, partition.leader)) {
+        Predicate<Integer> isCutOff = replica -> view.isCutOffEvenIfExcused(replica, partition.leader);
+        if (!view.settings().handsOver() || !isCutOff.test(preferred)) {
             return Optional.empty();
         }
         String topic = partitions.getTopic(id.topicId()).name();
         RecoveryRules rules = partitions.recovery(topic).rules();
         List<Integer> replicas = Replicas.toList(partition.replicas);
         List<Integer> alive = replicas.stream().filter(replica -> rules.isAlive(partition, replica)).toList();
-        List<Integer> reached = alive.stream().filter(replica -> !view.isCutOff(replica, partition.leader)).toList();
+        List<Integer> reached = alive.stream().filter(isCutOff.negate()).toList();
         if (rules.declaredRacks() <= 1 || alive.stream().map(view::rack).distinct().count() != 2
                 || moves.minimums(topic, partition).test(reached)) {
             return Optional.empty();
         }
-        List<Integer> leaving = replicas.stream().filter(each -> !view.isCutOff(each, partition.leader)).toList();
+        List<Integer> leaving = replicas.stream().filter(isCutOff.negate()).toList();
         return moves.move(id, leaving, replica -> replica == preferred);
     }
 }

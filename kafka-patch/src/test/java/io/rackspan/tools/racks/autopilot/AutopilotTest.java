@@ -147,11 +147,28 @@ final class AutopilotTest extends AutopilotFixture {
     }
 
     @Test
+    void leadersStayInTheSiteUntilTheIsrConfirmsTheCut() throws Exception {
+        cluster.put("orders", LED_IN_B);
+        reach = B_IS_CUT_OFF;
+        start(DEGRADE + LEADERS, false);
+        start(DEGRADE + LEADERS, false);
+        run(6);
+        cluster.changesUntilInterrupt = 0;
+        run(45);
+        assertEquals(Map.of(1, 1L), leaders());
+        assertEquals(List.of(), lines("back-off"));
+        cluster.changesUntilInterrupt = Integer.MAX_VALUE;
+        reach = Reach.ALL;
+        run(1);
+        assertEquals(Map.of(3, 1L), leaders());
+    }
+
+    @Test
     void aHostThatAloneIsCutOffReturnsToTheLeaderRules() throws Exception {
         cluster.put("orders", LED_IN_B);
         reach = B_IS_CUT_OFF;
         start(DEGRADE + LEADERS, false);
-        run(15);
+        run(150);
         cluster.changesUntilInterrupt = 0;
         run(60);
         assertEquals(Map.of(3, 1L), leaders());

@@ -109,6 +109,11 @@ final class Autopilot {
     /** Returns true if some moves are left for the next pass. */
     private boolean followLeaderRules(ClusterView view, List<Step> steps, Map<String, Goal> goals, long nowMs)
             throws InterruptedException {
+        if (degrades.isCutRecent(nowMs)) {
+            // Replicas behind the cut can still look in sync, and would get back the leaders that have just left them.
+            steps.forEach(step -> log.add("wait", step.id().toString(), "a link is cut, so the leader rules pause"));
+            return false;
+        }
         retries.values().removeIf(retry -> retry.atMs <= nowMs);
         List<Step> due = steps.stream().filter(step -> isDue(step, nowMs)).toList();
         List<Step> now = dryRun ? due : due.stream().limit(MOVES_PER_PASS).toList();

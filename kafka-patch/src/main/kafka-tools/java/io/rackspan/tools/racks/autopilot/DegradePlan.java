@@ -48,6 +48,9 @@ final class DegradePlan {
     /** Only this host may be cut off, so it must not keep undoing the leader rules of another autopilot. */
     private static final int UNCONFIRMED_MOVES = 3;
 
+    /** With Kafka's defaults, a new leader drops the followers behind a cut within 45 s. */
+    private static final long CONFIRMATION_MS = 120_000;
+
     enum Action {
         WAIT, SKIP, BACK_OFF, DEGRADE, RENEW, RESTORE;
 
@@ -91,6 +94,12 @@ final class DegradePlan {
         observed = Map.of();
         neededUntilMs = Map.of();
         cutOffRacks = List.of();
+    }
+
+    /** True if the last decision saw a cut link that the ISRs may not show yet. */
+    boolean isCutRecent(long nowMs) {
+        return !cutOffRacks.isEmpty() && policy.degrades().stream()
+            .anyMatch(rule -> rule.site() != null && nowMs - cutSinceMs < rule.afterMs() / 2 + CONFIRMATION_MS);
     }
 
     /**
