@@ -108,6 +108,8 @@ def _files(up: upstream.Upstream, folder: Path, bill: Path, root: Path) -> None:
     for properties in settings.glob("*.properties"):
         text = re.sub(r"(?m)^log\.dirs=.*$", f"log.dirs={DATA}/{properties.stem}", properties.read_text())
         properties.write_text(text)
+    # The archive's example has the racks of the Kubernetes manifests, and an upgrade would put it into service.
+    shutil.copyfile(SOURCES / "policy.yaml", settings / "autopilot" / "policy.yaml")
     (home / "config").symlink_to(f"/{SETTINGS}")
     (home / "logs").symlink_to(f"/var/log/{PACKAGE}")
     documents.mkdir(parents=True)
