@@ -46,8 +46,12 @@ SETTINGS |= {"transaction.state.log.num.partitions": 1}
 # The job cannot recover from a timeout or an expired transaction.
 JOB = {"request.timeout.ms": "5000", "retry.backoff.ms": "500", "metadata.recovery.strategy": "none"}
 JOB |= dict.fromkeys(("max.block.ms", "delivery.timeout.ms", "transaction.timeout.ms"), "600000")
-# The third controller is active during "cut". The other cuts find the controller that the last election chose.
-FAILURES = ("killed autopilot", "dead b", "cut", "dead a", "cut b to a", "cut a to b", "dead third controller")
+FAILURES = (
+    *("killed autopilot", "cut that fences a", "dead b", "cut"),
+    *("dead a", "cut b to a", "cut a to b", "dead third controller"),
+)
+# The rack of the active controller. The other failures find the controller that the last election chose.
+ACTIVE_IN = {"cut": "w", "cut that fences a": "b"}
 DEFAULT_CYCLES = 1
 RATE = 25  # records per second and partition
 
@@ -113,8 +117,8 @@ class Drill(RackTest):
 
     def survive(self, failure: str) -> dict[str, Any]:
         """One failure, and the return to the normal state."""
-        if failure == "cut":
-            wait_for("the third controller to be active", self.try_third_controller, 3 * SECONDS)
+        if rack := ACTIVE_IN.get(failure):
+            wait_for(f"the controller in {rack} to be active", partial(self.try_controller, rack), 5 * SECONDS)
         result: dict[str, Any] = {"failure": failure, "controller": self.kafka.kafka.view().leader}
         alone: list[Row] = []
         with self.broken(failure):
@@ -142,12 +146,16 @@ class Drill(RackTest):
 
     def try_third_controller(self) -> bool:
         """Checks whether the third controller is active, and otherwise causes an election."""
+        return self.try_controller("w")
+
+    def try_controller(self, rack: str) -> bool:
+        """The same for the controller of any rack."""
         (active,) = self.kafka.kafka.select("controller")
-        if active.node.rack != "w":
+        if active.node.rack != rack:
             self.kafka.kafka.kill(active.name)
             self.kafka.kafka.start(active.name)
             self.wait_normal()
-        return active.node.rack == "w"
+        return active.node.rack == rack
 
     @contextmanager
     def broken(self, failure: str) -> Iterator[None]:

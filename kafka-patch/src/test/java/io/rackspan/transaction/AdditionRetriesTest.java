@@ -55,6 +55,17 @@ final class AdditionRetriesTest {
     }
 
     @Test
+    void clientsLeaveAGroupCoordinatorThatMayBeCutOff() {
+        AdditionRetries retries = retries(Map.of());
+        assertEquals(Errors.COORDINATOR_NOT_AVAILABLE, retries.offsetsError(Errors.NETWORK_EXCEPTION, 0));
+        assertEquals(Errors.COORDINATOR_NOT_AVAILABLE, retries.offsetsError(Errors.CONCURRENT_TRANSACTIONS, 1000));
+        assertEquals(Errors.CONCURRENT_TRANSACTIONS, retries.offsetsError(Errors.CONCURRENT_TRANSACTIONS, 999));
+        assertEquals(Errors.NONE, retries.offsetsError(Errors.NONE, 5000));
+        metadata.setLevel(0);
+        assertEquals(Errors.NETWORK_EXCEPTION, retries.offsetsError(Errors.NETWORK_EXCEPTION, 0));
+    }
+
+    @Test
     void kafkasDefaultsApplyBelowLevel3() {
         AdditionRetries retries = retries(Map.of());
         metadata.setLevel(2);

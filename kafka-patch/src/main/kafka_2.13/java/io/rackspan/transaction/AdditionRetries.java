@@ -8,6 +8,8 @@ import org.apache.kafka.metadata.MetadataCache;
 import org.apache.kafka.server.config.ServerConfigs;
 import org.apache.kafka.server.util.Scheduler;
 
+import io.rackspan.metadata.RackRules;
+
 import java.util.Map;
 
 /**
@@ -24,6 +26,7 @@ public final class AdditionRetries {
     private static final int BACKOFF_DIVISOR = 10;
 
     private final TransactionPipelining pipelining;
+    private final MetadataCache metadata;
     private final Scheduler scheduler;
     private final AbstractConfig config;
     private final AddPartitionsToTxnConfig configured;
@@ -33,6 +36,7 @@ public final class AdditionRetries {
     public AdditionRetries(AbstractConfig config, AddPartitionsToTxnConfig configured, MetadataCache metadata,
                            Scheduler scheduler) {
         this.pipelining = new TransactionPipelining(config, metadata);
+        this.metadata = metadata;
         this.scheduler = scheduler;
         this.config = config;
         this.configured = configured;
@@ -69,5 +73,16 @@ public final class AdditionRetries {
         }
         scheduler.scheduleOnce("retry-add-offsets-to-txn", addition, backoffMs(waitedMs));
         return true;
+    }
+
+    /**
+     * Returns the error for an offset commit whose addition or verification has ended with this result. A group
+     * coordinator behind a cut link may not know that it was replaced, and Kafka's errors would keep the client there.
+     */
+    public Errors offsetsError(Errors result, long waitedMs) {
+        boolean mayBeCutOff = result == Errors.NETWORK_EXCEPTION
+            || result == Errors.CONCURRENT_TRANSACTIONS && waitedMs >= DEFAULT_LIMIT_MS;
+        return mayBeCutOff && !RackRules.isOff(metadata.rackRules()) && metadata.rackRules().requiresRacks()
+            ? Errors.COORDINATOR_NOT_AVAILABLE : result;
     }
 }
