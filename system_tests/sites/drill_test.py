@@ -144,12 +144,8 @@ class Drill(RackTest):
         self.expect_in_ledger(alone)
         return result | {"records in one site": len(alone)}
 
-    def try_third_controller(self) -> bool:
-        """Checks whether the third controller is active, and otherwise causes an election."""
-        return self.try_controller("w")
-
     def try_controller(self, rack: str) -> bool:
-        """The same for the controller of any rack."""
+        """Checks whether the controller of this rack is active, and otherwise causes an election."""
         (active,) = self.kafka.kafka.select("controller")
         if active.node.rack != rack:
             self.kafka.kafka.kill(active.name)

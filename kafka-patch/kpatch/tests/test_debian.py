@@ -67,6 +67,11 @@ def test_all_settings_are_conffiles_and_keep_data_below_var(root: Path) -> None:
         )
 
 
+def test_the_policy_names_the_racks_of_the_readme(root: Path) -> None:
+    policy = (root / "etc/rackspan-kafka/autopilot/policy.yaml").read_text()
+    assert "site: a " in policy and "racks: [a, b]" in policy
+
+
 def test_control_fields(package: Path, root: Path) -> None:
     fields = ("Package", "Version", "Architecture", "Depends", "Installed-Size")
     shown = [
