@@ -38,7 +38,7 @@ from harness.ducktape_support.suites import CLIENT_TESTS, chosen_tests, include,
 from harness.test_runner import stage_list, stage_selection, test_stages, test_times
 from harness.test_runner.changed_files import changed_files
 from harness.test_runner.second_attempts import flaky
-from harness.test_runner.shards import SHARDS, Shard
+from harness.test_runner.shards import SHARDS, THIRDS, Shard, named_third
 from harness.test_runner.stage_list import (
     ACKS_TESTS,
     CLEAN_ROOT,
@@ -100,6 +100,12 @@ def test(
         int | None,
         typer.Option(min=0, metavar="NUMBER", help="Seed of random tests.", show_default="0; new with --full"),
     ] = None,
+    third: Annotated[
+        str | None,
+        typer.Option(
+            metavar="NUMBER|commit|today", help="Run only this third of --safety and --shard.", show_default="all"
+        ),
+    ] = None,
 ) -> None:
     """Run the default tests, selected stages, or selected system tests. Failures are listed first."""
     folder = results_folder()
@@ -111,6 +117,8 @@ def test(
             observed="these options select different sets of stages",
             do="run them as separate commands",
         )
+    if third is not None and not in_parts:
+        raise usage_error("--third has nothing to divide", observed=f"--third {third}", do="add --safety or --shard")
     if suites and (stage or full or show or in_parts or changed):
         raise usage_error(
             "system tests and stages cannot be combined",
@@ -126,9 +134,10 @@ def test(
     named = chosen_tests(suites or [])
     progress = ConsoleProgress()
     _set_seed(seed, full, progress)
-    listed = (
-        [] if suites else _parts(folder, safety, shard, progress) if in_parts else stage_list.all_stages(folder, full)
-    )
+    if in_parts:
+        listed = _parts(folder, safety, shard, third, progress)
+    else:
+        listed = [] if suites else stage_list.all_stages(folder, full)
     chosen = stage_list.select(listed, stage or [], full)
     if changed:
         chosen = _for_changes(folder, listed, chosen, since, progress, with_system_tests=not (stage or full))
@@ -176,11 +185,17 @@ def _set_seed(seed: int | None, full: bool, progress: ConsoleProgress) -> None:
         progress.note(f"random tests use seed {seed}; repeat them with --seed {seed}")
 
 
-def _parts(folder: Path, safety: bool, shard: str | None, progress: ConsoleProgress) -> list[ListedStage]:
+def _parts(
+    folder: Path, safety: bool, shard: str | None, third: str | None, progress: ConsoleProgress
+) -> list[ListedStage]:
     """The stages of --safety and --shard, which replace the default ones."""
-    stages = stage_list.select(stage_list.all_stages(folder, full=False), SAFETY, full=False) if safety else []
+    today = datetime.now(UTC).date()
+    number = None if third is None else named_third(third, today, progress)
+    if number is not None:
+        progress.note(f"third {number} of {THIRDS}; repeat it with --third {number}")
+    stages = stage_selection.safety_stages(folder, number) if safety else []
     if shard is not None:
-        chosen = Shard.named(shard, datetime.now(UTC).date(), progress)
+        chosen = replace(Shard.named(shard, today, progress), third=number)
         progress.note(f"shard {chosen.number} of {SHARDS}; repeat it with --shard {chosen.number}")
         stages += stage_selection.shard_stages(folder, chosen)
     return [replace(item, default=True) for item in stages]

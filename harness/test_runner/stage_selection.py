@@ -1,18 +1,29 @@
-"""Stages for the options --shard and --changed of `rackspan test`."""
+"""Stages for the options --safety, --shard and --changed of `rackspan test`."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from harness.test_runner import stage_list
-from harness.test_runner.shards import Shard
+from harness.test_runner.shards import THIRDS, Shard, subset_options
 from harness.test_runner.stage_list import ACKS_TESTS, HARNESS, RACK_TESTS, SYSTEM_TESTS, ListedStage
 from harness.upstream_tests.patched_files import classes_for_patches
 
 UNDIVIDED = ("main job", "soak", "documents")  # each shard runs one of them
 LONG_PYTEST = "(cluster or variant) and not documents and not slow"
 _USED_BY_ALL = ("rackspan", "pyproject.toml", "requirements.lock", "harness/test_runner")
+
+
+def safety_stages(folder: Path, third: int | None = None) -> list[ListedStage]:
+    """The stages of --safety. Every third has all of the selected tests."""
+    stages = stage_list.select(stage_list.all_stages(folder, full=False), stage_list.SAFETY, full=False)
+    return [item if third is None or item.name == stage_list.SELECTED_TESTS else _third(item, third) for item in stages]
+
+
+def _third(stage: ListedStage, third: int) -> ListedStage:
+    return replace(stage, command=lambda: (*stage.command(), *subset_options(third - 1, THIRDS)))
 
 
 def shard_stages(folder: Path, shard: Shard) -> list[ListedStage]:

@@ -17,9 +17,9 @@ from harness.common.errors import Exit, RackspanError
 from harness.common.paths import project_root
 from harness.ducktape_support.session import run_suite
 from harness.test_runner.changed_files import changed_files
-from harness.test_runner.shards import SHARDS, Shard
+from harness.test_runner.shards import SHARDS, Shard, named_third
 from harness.test_runner.stage_list import ACKS_TESTS, RACK_TESTS, SAFETY, SELECTED, SHARDED, all_stages, files_of
-from harness.test_runner.stage_selection import shard_stages
+from harness.test_runner.stage_selection import safety_stages, shard_stages
 from harness.upstream_tests.patched_files import classes_for_patches
 
 ALL = [Shard(number) for number in range(1, SHARDS + 1)]
@@ -33,6 +33,21 @@ def listed(*options):
 def test_consecutive_days_run_every_shard():
     days = [date(2026, 12, 25) + timedelta(days) for days in range(SHARDS)]
     assert {Shard.named("today", day) for day in days} == set(ALL)
+
+
+def test_consecutive_days_run_each_test_of_the_shards_in_one_third():
+    days = [date(2026, 12, 25) + timedelta(days) for days in range(3 * SHARDS)]
+    thirds = [Shard(Shard.named("today", day).number, named_third("today", day)) for day in days]
+    tests = [f"{number:03}" for number in range(200)]
+    assert sorted(test for third in thirds for test in third.share(tests)) == tests
+    assert all(set(third.share(tests)) < set(Shard(third.number).share(tests)) for third in thirds)
+    assert Shard(2, 3).options == ("--subset=33", "--subsets=48")
+
+
+def test_a_third_of_safety_keeps_all_selected_tests():
+    commands = {stage.name: list(stage.command()) for stage in safety_stages(Path(), 2)}
+    assert commands.pop("selected system tests")[-len(SELECTED) :] == list(SELECTED)
+    assert [command[-2:] for command in commands.values()] == [["--subset=1", "--subsets=3"]] * 3
 
 
 def git(folder, *arguments):
@@ -76,7 +91,15 @@ def test_a_named_shard_is_printed():
 
 @pytest.mark.parametrize(
     "options",
-    [["--shard", "0"], ["--shard", str(SHARDS + 1)], ["--shard", ""], ["--safety", "--full"], ["--since=-x"]],
+    [
+        ["--shard", "0"],
+        ["--shard", str(SHARDS + 1)],
+        ["--shard", ""],
+        ["--safety", "--full"],
+        ["--since=-x"],
+        ["--third", "1"],
+        ["--safety", "--third", "4"],
+    ],
 )
 def test_bad_options_are_usage_errors(options):
     with pytest.raises(RackspanError) as raised:
