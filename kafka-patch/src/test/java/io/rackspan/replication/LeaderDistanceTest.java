@@ -1,29 +1,74 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.replication;
 
+import org.apache.kafka.server.network.BrokerEndPoint;
+
 import org.junit.jupiter.api.Test;
 
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 
+import static io.rackspan.replication.LeaderDistance.Verdict.FAR;
+import static io.rackspan.replication.LeaderDistance.Verdict.NEAR;
+import static io.rackspan.replication.LeaderDistance.Verdict.UNDECIDED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** Late answers of a near leader start no stream. */
+/** Late answers of a near leader start no stream. A round trip of 4 is long. */
 final class LeaderDistanceTest {
 
-    private final LeaderDistance distance = new LeaderDistance();
+    private CompletableFuture<Boolean> longHandshakes = new CompletableFuture<>();
+    private final LeaderDistance distance = new LeaderDistance(nanos -> longHandshakes);
 
-    @Test
-    void aNewLeaderIsFarAtOnce() {
-        assertTrue(distance.foundFar());
+    private List<LeaderDistance.Verdict> verdicts(long... roundTrips) {
+        return LongStream.of(roundTrips).mapToObj(roundTrip -> distance.measured(roundTrip, 4)).toList();
     }
 
     @Test
-    void aNearLeaderMustLookFarWithoutInterruption() {
-        distance.foundNear();
-        assertEquals(List.of(false, false, false), Stream.generate(distance::foundFar).limit(3).toList());
-        distance.foundNear();
-        assertEquals(List.of(false, false, false, true, true), Stream.generate(distance::foundFar).limit(5).toList());
+    void aDistantLeaderIsFarHoweverBusyItIs() {
+        assertEquals(List.of(UNDECIDED), verdicts(300));
+        longHandshakes.complete(true);
+        assertEquals(List.of(FAR, FAR), verdicts(20, 90));
+    }
+
+    @Test
+    void aBusyLeaderNearbyIsNeverFar() {
+        longHandshakes.complete(false);
+        assertFalse(verdicts(81, 329, 63, 95, 49, 95, 75, 88, 99, 30, 12).contains(FAR));
+    }
+
+    @Test
+    void aLeaderBehindAProxyIsFarIfItsRoundTripsAreAlike() {
+        longHandshakes.complete(false);
+        assertEquals(5, verdicts(21, 20, 23, 20, 22, 21).indexOf(FAR));
+    }
+
+    @Test
+    void aShortRoundTripOutdatesTheHandshakes() {
+        longHandshakes.complete(true);
+        assertEquals(List.of(FAR, NEAR), verdicts(20, 3));
+        longHandshakes = CompletableFuture.completedFuture(false);
+        assertEquals(List.of(UNDECIDED, NEAR), verdicts(20, 50));
+    }
+
+    @Test
+    void withoutAMinimumEveryLeaderIsFar() {
+        assertEquals(FAR, distance.measured(1, 0));
+    }
+
+    @Test
+    void handshakesNeedOnlyAnOpenPort() throws Exception {
+        Handshakes handshakes;
+        try (ServerSocket neverAccepts = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"))) {
+            handshakes = new Handshakes(new BrokerEndPoint(1, "127.0.0.1", neverAccepts.getLocalPort()));
+            assertTrue(handshakes.takeAtLeast(1).join());
+            assertFalse(handshakes.takeAtLeast(TimeUnit.HOURS.toNanos(1)).join());
+        }
+        assertFalse(handshakes.takeAtLeast(1).join());
     }
 }

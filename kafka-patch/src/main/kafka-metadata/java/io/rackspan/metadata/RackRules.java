@@ -171,4 +171,9 @@ public final class RackRules {
     public static boolean isOff(RackRules rules) {
         return rules == null || rules.level == 0;
     }
+
+    /** True if the rules are in force and {@link #requiresRacks require racks}. */
+    public static boolean enforcesRacks(RackRules rules) {
+        return !isOff(rules) && rules.requiresRacks();
+    }
 }

@@ -54,7 +54,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
     private final Function0<MetadataVersion> metadataVersion;
     private final Function0<Object> brokerEpoch;
     private final boolean hasConfiguredBuffer;
-    private final LeaderDistance distance = new LeaderDistance();
+    private final LeaderDistance distance;
 
     private long minRoundTripNanos;
     private boolean wanted;
@@ -78,6 +78,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         this.metadataVersion = metadataVersion;
         this.brokerEpoch = brokerEpoch;
         this.hasConfiguredBuffer = config.originals().containsKey("replica.socket.receive.buffer.bytes");
+        this.distance = new LeaderDistance(new Handshakes(connection.brokerEndPoint())::takeAtLeast);
     }
 
     @Override
@@ -171,12 +172,12 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
             log.debug("Could not measure the round trip to the leader", e);
             return;
         }
-        if (roundTrip < minRoundTripNanos) {
-            distance.foundNear();
+        LeaderDistance.Verdict verdict = distance.measured(roundTrip, minRoundTripNanos);
+        if (verdict == LeaderDistance.Verdict.NEAR) {
             return;
         }
         nextAttemptNanos = System.nanoTime() + REVIEW_NANOS;
-        if (distance.foundFar()) {
+        if (verdict == LeaderDistance.Verdict.FAR) {
             log.info("Starting a fetch stream. The round trip to the leader is {} ms.",
                 TimeUnit.NANOSECONDS.toMillis(roundTrip));
             stream = new FollowerStream();

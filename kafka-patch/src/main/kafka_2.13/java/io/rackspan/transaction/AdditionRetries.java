@@ -82,7 +82,6 @@ public final class AdditionRetries {
     public Errors offsetsError(Errors result, long waitedMs) {
         boolean mayBeCutOff = result == Errors.NETWORK_EXCEPTION
             || result == Errors.CONCURRENT_TRANSACTIONS && waitedMs >= DEFAULT_LIMIT_MS;
-        return mayBeCutOff && !RackRules.isOff(metadata.rackRules()) && metadata.rackRules().requiresRacks()
-            ? Errors.COORDINATOR_NOT_AVAILABLE : result;
+        return mayBeCutOff && RackRules.enforcesRacks(metadata.rackRules()) ? Errors.COORDINATOR_NOT_AVAILABLE : result;
     }
 }

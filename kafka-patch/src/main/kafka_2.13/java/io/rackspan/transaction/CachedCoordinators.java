@@ -47,9 +47,8 @@ public final class CachedCoordinators {
     }
 
     private synchronized boolean claimRefresh(Job job, int epochOfAddition) {
-        RackRules rules = metadata.rackRules();
-        if (RackRules.isOff(rules) || !rules.requiresRacks()
-                || coordinatorEpoch(job.offsets()) <= Objects.requireNonNullElse(refreshedEpochs.get(job), 0)) {
+        if (coordinatorEpoch(job.offsets()) <= Objects.requireNonNullElse(refreshedEpochs.get(job), 0)
+                || !RackRules.enforcesRacks(metadata.rackRules())) {
             return false;
         }
         // If the coordinator has moved since, the former one may have taken the offsets, and the job looks up nothing.
