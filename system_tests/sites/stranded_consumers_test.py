@@ -23,7 +23,7 @@ TOPIC, OFFSETS = "orders", "__consumer_offsets"
 SETTINGS = {"offsets.topic.num.partitions": 1}
 REFERRED = "Referring idle consumers"
 RECORDS = 20
-REFERRALS_S = 3.0
+REFERRALS_S = 4.0
 
 
 class StrandedConsumers(RackTest):

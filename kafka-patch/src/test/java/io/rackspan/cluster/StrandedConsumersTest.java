@@ -2,6 +2,8 @@
 package io.rackspan.cluster;
 
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
+import org.apache.kafka.common.replica.ClientMetadata;
+import org.apache.kafka.common.replica.RackAwareReplicaSelector;
 import org.apache.kafka.server.storage.log.FetchIsolation;
 import org.apache.kafka.server.storage.log.FetchParams;
 
@@ -11,28 +13,33 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-/** The log has one record. Metadata arrives only where a test says so. */
+/** The log has one record. The controller answers a heartbeat only where a test says so. */
 final class StrandedConsumersTest extends StalledFollowerTest {
 
     private static final int NOBODY = -1;
     private static final long FENCED_MS = 10_000;
 
+    private boolean connects;
+
     private void start(Map<String, String> config) {
         lead(config, 1, 2, 3);
-        metadataArrives();
+        controllerAnswers();
     }
 
-    private void metadataArrives() {
-        broker.replicas.strandedConsumers().onMetadataUpdate(null, broker.cache.currentImage(), null);
+    private void controllerAnswers() {
+        broker.replicas.controllerContact().answered();
     }
 
     private int referral(long offset) {
-        FetchParams fetch = new FetchParams(-1, -1, 500, 1, 1000, FetchIsolation.HIGH_WATERMARK, Optional.empty());
-        return broker.replicas.strandedConsumers().referral(broker.partition(), fetch, offset).orElse(NOBODY);
+        ClientMetadata client = new ClientMetadata.DefaultClientMetadata("", "", null, null, "");
+        FetchParams fetch = new FetchParams(-1, -1, 500, 1, 1000, FetchIsolation.HIGH_WATERMARK, Optional.of(client));
+        return new StrandedConsumers(broker.replicas, broker.time, node -> CompletableFuture.completedFuture(connects))
+            .referral(broker.partition(), fetch, offset).orElse(NOBODY);
     }
 
     @Test
@@ -46,7 +53,7 @@ final class StrandedConsumersTest extends StalledFollowerTest {
                 seconds.add(second);
             }
         }
-        assertEquals(List.of(9, 10, 11, 18, 19, 20, 36, 37, 38), seconds);
+        assertEquals(List.of(9, 10, 11, 12, 18, 19, 20, 21, 36, 37, 38, 39), seconds);
     }
 
     @Test
@@ -57,11 +64,33 @@ final class StrandedConsumersTest extends StalledFollowerTest {
     }
 
     @Test
-    void referralsEndWhenMetadataArrives() {
+    void aHungFollowerIsNotNamed() {
+        connects = true;
+        start(TWO_RACKS);
+        pass(FENCED_MS);
+        assertEquals(NOBODY, referral(1));
+    }
+
+    @Test
+    void withASelectorAFollowerSendsOnlyIdleConsumersToALeaderThatIsCutOff() throws Exception {
+        broker.close();
+        broker = new LeaderFixture(Map.of("replica.selector.class", RackAwareReplicaSelector.class.getName()));
+        broker.brokers("a", "b", "c");
+        start(TWO_RACKS);
+        broker.publish(broker.electing(2));
+        broker.time.sleep(FENCED_MS);
+        assertEquals(NOBODY, referral(0));
+        assertThrows(NotLeaderOrFollowerException.class, () -> referral(1));
+        connects = true;
+        assertEquals(NOBODY, referral(1));
+    }
+
+    @Test
+    void referralsEndWhenTheControllerAnswers() {
         start(TWO_RACKS);
         pass(FENCED_MS, 3);
         assertEquals(2, referral(1));
-        metadataArrives();
+        controllerAnswers();
         assertEquals(NOBODY, referral(1));
     }
 
@@ -69,11 +98,11 @@ final class StrandedConsumersTest extends StalledFollowerTest {
     void aFollowerOutsideTheIsrIsNamedOnlyIfItIsEligible() {
         lead(TWO_RACKS, 1, 2, 3);
         broker.controllerChangesIsr(List.of(1, 2));
-        metadataArrives();
+        controllerAnswers();
         pass(FENCED_MS, 2);
         assertEquals(NOBODY, referral(1));
         broker.publish(change().setIsr(List.of(1)).setEligibleLeaderReplicas(List.of(2)));
-        metadataArrives();
+        controllerAnswers();
         pass(FENCED_MS);
         assertEquals(2, referral(1));
     }
@@ -86,14 +115,14 @@ final class StrandedConsumersTest extends StalledFollowerTest {
     }
 
     @Test
-    void aFollowerSendsConsumersBackForAMinuteAfterItLackedMetadata() {
+    void aFollowerSendsConsumersBackForAMinuteAfterItLostTheController() {
         lead(TWO_RACKS, 1, 2, 3);
         broker.publish(broker.electing(2));
-        metadataArrives();
+        controllerAnswers();
         assertEquals(NOBODY, referral(1));
         broker.time.sleep(FENCED_MS);
         for (int second = 0; second < 60; second++) {
-            metadataArrives();
+            controllerAnswers();
             assertThrows(NotLeaderOrFollowerException.class, () -> referral(0));
             broker.time.sleep(1000);
         }

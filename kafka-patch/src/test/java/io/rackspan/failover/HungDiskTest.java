@@ -57,6 +57,30 @@ final class HungDiskTest {
     }
 
     @Test
+    void leaderWhoseThreadsAllWaitInASharedStallIsNotIsolated() {
+        try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
+            cluster.cut(List.of(1), List.of(2, 3));
+            cluster.run(1250);
+            fenced(cluster, 1000, 1000, 1000);
+            cluster.badDirectories = List.of();
+            cluster.run(1500);
+            assertEquals(List.of(), cluster.elected);
+            cluster.run(2000);
+            assertEquals(List.of(2), cluster.elected, "the silence has outlasted the stall");
+        }
+    }
+
+    @Test
+    void brokersWithStalledDisksAreNoWitnessesForEarlyFencing() {
+        try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
+            fenced(cluster, 1000, 1000, 1000);
+            cluster.pause(1);
+            assertEquals(List.of(), fenced(cluster, 4000, 4000, 4000));
+            assertEquals(List.of(), cluster.elected);
+        }
+    }
+
+    @Test
     void endOfASharedStallFencesNobody() {
         try (TimedCluster cluster = new TimedCluster("abc", REPLICAS)) {
             fenced(cluster, 8000, 8000, 8000);

@@ -5,6 +5,8 @@ import org.apache.kafka.server.network.BrokerEndPoint;
 
 import org.junit.jupiter.api.Test;
 
+import io.rackspan.network.Handshakes;
+
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
@@ -69,6 +71,6 @@ final class LeaderDistanceTest {
             assertTrue(handshakes.takeAtLeast(1).join());
             assertFalse(handshakes.takeAtLeast(TimeUnit.HOURS.toNanos(1)).join());
         }
-        assertFalse(handshakes.takeAtLeast(1).join());
+        assertFalse(handshakes.succeed().join());
     }
 }

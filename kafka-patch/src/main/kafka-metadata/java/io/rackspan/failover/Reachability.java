@@ -24,7 +24,7 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
 
     /**
      * @param silentMs the time since its last heartbeat
-     * @param steadyMs how long its heartbeats had arrived without a gap until then
+     * @param steadyMs how long its heartbeats had arrived without a gap or a stalled disk until then
      * @param gapMs    the length of the gap before that; 0 if this controller has seen none
      * @param contacts the report in that heartbeat, by broker
      */

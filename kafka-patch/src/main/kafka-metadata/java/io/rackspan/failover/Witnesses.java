@@ -36,6 +36,15 @@ public final class Witnesses {
         }
     }
 
+    /**
+     * The broker's last heartbeat has reported a stalled disk. That can block its request handlers and fetchers, so it
+     * counts like a gap: silence up to now says nothing about the broker's links.
+     */
+    public void stalled(int broker) {
+        latest.computeIfPresent(broker,
+            (id, last) -> new Heartbeat(last.brokerEpoch, last.atMs, last.atMs, last.gapMs, last.report));
+    }
+
     /** What the heartbeats say about those of these brokers that are not fenced. */
     public Reachability observe(Collection<BrokerRegistration> brokers, FailoverSettings own, long nowMs) {
         FailoverSettings settings = own;

@@ -4,14 +4,13 @@ package io.rackspan.cluster;
 import kafka.cluster.Partition;
 import kafka.server.ReplicaManager;
 
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.image.MetadataDelta;
-import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.TopicImage;
-import org.apache.kafka.image.loader.LoaderManifest;
-import org.apache.kafka.image.publisher.MetadataPublisher;
+import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.server.network.BrokerEndPoint;
 import org.apache.kafka.server.storage.log.FetchIsolation;
 import org.apache.kafka.server.storage.log.FetchParams;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
@@ -21,10 +20,14 @@ import org.slf4j.LoggerFactory;
 
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.RackRules;
+import io.rackspan.network.Handshakes;
 
+import java.util.Map;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
@@ -32,49 +35,32 @@ import java.util.stream.IntStream;
  * to leave, and after an error they would ask it for metadata. It therefore names a possible successor as the preferred
  * read replica, which tells them of a new leader epoch or sends them back.
  */
-public final class StrandedConsumers implements MetadataPublisher {
+public final class StrandedConsumers {
 
     private static final Logger LOG = LoggerFactory.getLogger(StrandedConsumers.class);
 
     /** Kafka's default session. The election of a controller takes less. */
     private static final long MIN_SESSION_MS = 9000;
-    private static final long REFERRALS_MS = 3000;
+    private static final long REFERRALS_MS = 4000;
     /** Longer than a referred consumer tries to connect. */
     private static final long SENDS_BACK_MS = 60_000;
 
+    private record Probe(long startedMs, CompletableFuture<Boolean> connects) { }
+
     private final ReplicaManager replicas;
     private final Time time;
-    private final AtomicBoolean hasWarned = new AtomicBoolean();
-    private volatile MetadataImage image;
-    /** An active controller writes metadata twice a second, even in an idle cluster. */
-    private volatile long updatedMs;
-    private volatile long sendsBackUntilMs = Long.MIN_VALUE;
+    private final Function<Node, CompletableFuture<Boolean>> connects;
+    private final Map<Integer, Probe> probes = new ConcurrentHashMap<>();
 
     /** @param replicas is still being constructed */
     public StrandedConsumers(ReplicaManager replicas, Time time) {
+        this(replicas, time, node -> new Handshakes(new BrokerEndPoint(node.id(), node.host(), node.port())).succeed());
+    }
+
+    StrandedConsumers(ReplicaManager replicas, Time time, Function<Node, CompletableFuture<Boolean>> connects) {
         this.replicas = replicas;
         this.time = time;
-    }
-
-    @Override
-    public String name() {
-        return "StrandedConsumers";
-    }
-
-    @Override
-    public void onMetadataUpdate(MetadataDelta delta, MetadataImage newImage, LoaderManifest manifest) {
-        long nowMs = time.hiResClockMs();
-        if (isStale(nowMs)) {
-            sendsBackUntilMs = nowMs + SENDS_BACK_MS;
-            hasWarned.set(false);
-        }
-        updatedMs = nowMs;
-        image = newImage;
-    }
-
-    @Override
-    public void close() {
-        // It holds no resource.
+        this.connects = connects;
     }
 
     /**
@@ -83,30 +69,25 @@ public final class StrandedConsumers implements MetadataPublisher {
      * @throws NotLeaderOrFollowerException if the consumer should return to the leader
      */
     public OptionalInt referral(Partition partition, FetchParams fetch, long offset) {
-        long nowMs = time.hiResClockMs();
-        if (!fetch.isFromConsumer() || !isStale(nowMs) && nowMs >= sendsBackUntilMs || !applies(partition.topic())) {
+        if (!fetch.isFromConsumer() || fetch.fetchOnlyLeader()
+                || !replicas.controllerContact().wasLostWithin(SENDS_BACK_MS) || !applies(partition.topic())) {
             return OptionalInt.empty();
         }
-        TopicImage topic = image.topics().getTopic(partition.topic());
-        PartitionRegistration known = topic == null ? null : topic.partitions().get(partition.partitionId());
+        PartitionRegistration known = registration(partition);
         if (known == null || !known.hasLeader()) {
             return OptionalInt.empty();
         }
         UnifiedLog log = partition.localLogOrException();
         long end = fetch.isolation == FetchIsolation.TXN_COMMITTED ? log.lastStableOffset() : log.highWatermark();
+        boolean mayBeStranded = offset >= end && refersNow();
         if (partition.isLeader()) {
-            return offset >= end && refersNow(nowMs) ? possibleSuccessor(partition, known) : OptionalInt.empty();
+            return mayBeStranded ? possibleSuccessor(partition, known) : OptionalInt.empty();
         }
         boolean wasReferred = replicas.config().replicaSelectorClassName().isEmpty();
-        if (wasReferred || offset >= end && replicas.peerContacts().peer(known.leader).unansweredMs() > silenceMs()) {
+        if (wasReferred || mayBeStranded && isUnreachable(known.leader)) {
             throw new NotLeaderOrFollowerException("Fetch " + partition.topicPartition() + " from its leader.");
         }
         return OptionalInt.empty();
-    }
-
-    /** This begins well before any leader refers a consumer. */
-    private boolean isStale(long nowMs) {
-        return image != null && nowMs - updatedMs > MIN_SESSION_MS / 2;
     }
 
     private boolean applies(String topic) {
@@ -115,31 +96,46 @@ public final class StrandedConsumers implements MetadataPublisher {
             && (rules.minRacks(topic) > 1 || rules.degrade(topic) != null);
     }
 
+    private PartitionRegistration registration(Partition partition) {
+        TopicImage topic = replicas.metadataCache() instanceof KRaftMetadataCache cache
+            ? cache.currentImage().topics().getTopic(partition.topic()) : null;
+        return topic == null ? null : topic.partitions().get(partition.partitionId());
+    }
+
     /** True briefly after 1, 2, 4 and so on sessions, because an unreachable replica holds a consumer for seconds. */
-    private boolean refersNow(long nowMs) {
+    private boolean refersNow() {
         long sessionMs = Math.max(MIN_SESSION_MS, replicas.config().brokerSessionTimeoutMs());
-        long staleMs = nowMs - updatedMs;
-        return Long.bitCount(staleMs / sessionMs) == 1 && staleMs % sessionMs < REFERRALS_MS;
+        long silentMs = replicas.controllerContact().silentMs();
+        return Long.bitCount(silentMs / sessionMs) == 1 && silentMs % sessionMs < REFERRALS_MS;
     }
 
-    /** A silent member of the ISR or ELR. While there is one, the high watermark cannot move. */
+    /** A member of the ISR or ELR that is cut off. While there is one, the high watermark cannot move. */
     private OptionalInt possibleSuccessor(Partition partition, PartitionRegistration known) {
-        long silentSinceMs = time.milliseconds() - silenceMs();
-        int[] silent = IntStream.concat(IntStream.of(known.isr), IntStream.of(known.elr))
-            .filter(replicas.metadataCache()::hasAliveBroker)
+        long silentSinceMs = time.milliseconds() - replicas.stallWatch().settings().startupMs();
+        int[] cutOff = IntStream.concat(IntStream.of(known.isr), IntStream.of(known.elr))
             .filter(id -> partition.getReplica(id).exists(it -> it.stateSnapshot().lastFetchTimeMs() < silentSinceMs))
-            .toArray();
-        if (silent.length == 0) {
-            return OptionalInt.empty();
-        }
-        if (!hasWarned.getAndSet(true)) {
-            LOG.warn("This broker gets no metadata, and followers {} of {} have stopped fetching. Referring idle " +
-                "consumers to such followers, which may have taken over.", silent, partition.topicPartition());
-        }
-        return OptionalInt.of(silent[ThreadLocalRandom.current().nextInt(silent.length)]);
+            .filter(this::isUnreachable).toArray();
+        return cutOff.length == 0 ? OptionalInt.empty()
+            : OptionalInt.of(cutOff[ThreadLocalRandom.current().nextInt(cutOff.length)]);
     }
 
-    private long silenceMs() {
-        return replicas.stallWatch().settings().startupMs();
+    /** A hung broker accepts connections, and would hold a consumer until its request times out. This never waits. */
+    private boolean isUnreachable(int broker) {
+        long nowMs = time.hiResClockMs();
+        return replicas.metadataCache().getAliveBrokerNode(broker, replicas.config().interBrokerListenerName())
+            .map(node -> probes.compute(broker, (id, last) ->
+                last != null && nowMs - last.startedMs() < REFERRALS_MS ? last : startProbe(node, nowMs)))
+            .filter(probe -> !probe.connects().getNow(true)).isPresent();
+    }
+
+    private Probe startProbe(Node node, long nowMs) {
+        CompletableFuture<Boolean> attempt = connects.apply(node);
+        attempt.thenAccept(isConnected -> {
+            if (!isConnected) {
+                LOG.warn("This broker reaches neither the active controller nor broker {}, so it may be fenced. " +
+                    "Referring idle consumers to that broker.", node.id());
+            }
+        });
+        return new Probe(nowMs, attempt);
     }
 }

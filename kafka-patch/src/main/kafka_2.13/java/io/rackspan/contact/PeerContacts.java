@@ -60,7 +60,7 @@ public final class PeerContacts {
             return time.hiResClockMs() - Math.max(heardMs, expectedSinceMs);
         }
 
-        public long unansweredMs() {
+        long unansweredMs() {
             long since = askedMs;
             return since == NEVER ? 0 : time.hiResClockMs() - since;
         }

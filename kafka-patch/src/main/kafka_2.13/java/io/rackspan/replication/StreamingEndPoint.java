@@ -24,6 +24,7 @@ import org.slf4j.Logger;
 import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.RackRules;
+import io.rackspan.network.Handshakes;
 
 import java.io.File;
 import java.io.IOException;

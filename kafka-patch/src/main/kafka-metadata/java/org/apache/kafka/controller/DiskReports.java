@@ -75,6 +75,11 @@ final class DiskReports {
         return SlowDirectory.into(response, shown(Report::slow));
     }
 
+    boolean isStalled(int broker) {
+        Report report = current(broker);
+        return report != null && stalls(report.bad);
+    }
+
     /** True if the broker has reported no stall in the heartbeats of this last period. */
     boolean hasWorkedFor(int broker, long durationMs) {
         Report report = current(broker);

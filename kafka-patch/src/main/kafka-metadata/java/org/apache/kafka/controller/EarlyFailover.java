@@ -78,6 +78,9 @@ final class EarlyFailover {
     void received(BrokerHeartbeatRequestData heartbeat) {
         ContactReport report = ContactReport.in(heartbeat);
         term().witnesses.received(heartbeat.brokerId(), heartbeat.brokerEpoch(), report, time.hiResClockMs());
+        if (disks.isStalled(heartbeat.brokerId())) {
+            term().witnesses.stalled(heartbeat.brokerId());
+        }
         if (report.hasSilence()) {
             submit.accept(this::step);
         }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rackspan.replication;
+package io.rackspan.network;
 
 import org.apache.kafka.common.utils.KafkaThread;
 import org.apache.kafka.server.network.BrokerEndPoint;
@@ -10,21 +10,30 @@ import java.nio.channels.SocketChannel;
 import java.util.concurrent.CompletableFuture;
 
 /** Times TCP handshakes with a broker, on a thread of its own. The connections carry no data. */
-record Handshakes(BrokerEndPoint broker) {
+public record Handshakes(BrokerEndPoint broker) {
 
     /** This thread can itself be late on a busy machine, but rarely so often. */
     private static final int SAMPLES = 6;
     private static final int TIMEOUT_MS = 1000;
 
     /** Whether each of several handshakes succeeds and takes at least this long. */
-    CompletableFuture<Boolean> takeAtLeast(long nanos) {
-        return CompletableFuture.supplyAsync(() -> areAllLong(nanos),
+    public CompletableFuture<Boolean> takeAtLeast(long nanos) {
+        return start(SAMPLES, nanos);
+    }
+
+    /** Whether one handshake succeeds. */
+    public CompletableFuture<Boolean> succeed() {
+        return start(1, 0);
+    }
+
+    private CompletableFuture<Boolean> start(int samples, long nanos) {
+        return CompletableFuture.supplyAsync(() -> areAllLong(samples, nanos),
             task -> KafkaThread.daemon("handshakes-" + broker.id(), task).start());
     }
 
-    private boolean areAllLong(long nanos) {
+    private boolean areAllLong(int samples, long nanos) {
         InetSocketAddress address = new InetSocketAddress(broker.host(), broker.port());
-        for (int sample = 0; sample < SAMPLES; sample++) {
+        for (int sample = 0; sample < samples; sample++) {
             try (SocketChannel channel = SocketChannel.open()) {
                 long start = System.nanoTime();
                 channel.socket().connect(address, TIMEOUT_MS);
@@ -32,7 +41,7 @@ record Handshakes(BrokerEndPoint broker) {
                     return false;
                 }
             } catch (IOException e) {
-                return false; // The fetcher reports a broker that it cannot reach.
+                return false;
             }
         }
         return true;

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.contact;
+
+import org.apache.kafka.common.utils.Time;
+
+/** When the active controller last accepted a heartbeat of this broker. One thread writes it, and any may read it. */
+public final class ControllerContact {
+
+    /** Half of Kafka's default session. */
+    private static final long LOST_MS = 4500;
+    private static final long NEVER = Long.MIN_VALUE;
+
+    private final Time time;
+    private volatile long answeredMs = NEVER;
+    private volatile long regainedMs = NEVER;
+
+    public ControllerContact(Time time) {
+        this.time = time;
+    }
+
+    public void answered() {
+        long nowMs = time.hiResClockMs();
+        if (silentMs() > LOST_MS) {
+            regainedMs = nowMs;
+        }
+        answeredMs = nowMs;
+    }
+
+    /** 0 until the first answer. */
+    public long silentMs() {
+        return answeredMs == NEVER ? 0 : time.hiResClockMs() - answeredMs;
+    }
+
+    /** True if several heartbeats are unanswered, or were less than this time ago. */
+    public boolean wasLostWithin(long ms) {
+        return silentMs() > LOST_MS || regainedMs > time.hiResClockMs() - ms;
+    }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.cluster;
+
+import kafka.cluster.Partition;
+
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AddPartitionsToTxnResponse;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+import io.rackspan.transaction.ReplacedCoordinator;
+
+import java.util.List;
+import java.util.Map;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+/** Broker 1 leads the transaction log, and a second has passed, after which it could have been fenced. */
+final class ReplacedCoordinatorTest extends StalledFollowerTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        "2, false, false, INVALID_TXN_STATE, COORDINATOR_NOT_AVAILABLE",
+        "2, false, false, PRODUCER_FENCED, COORDINATOR_NOT_AVAILABLE",
+        "2, false, false, NONE, NONE",
+        "2, true, false, PRODUCER_FENCED, PRODUCER_FENCED",
+        "2, false, true, PRODUCER_FENCED, PRODUCER_FENCED",
+        "1, false, false, PRODUCER_FENCED, PRODUCER_FENCED"})
+    void fatalErrorsAreHeldBackOnlyInDoubt(String minRacks, boolean hearsController, boolean hearsFollower,
+                                           Errors found, Errors reported) {
+        lead(Map.of("min.insync.racks", minRacks), 1, 2, 3);
+        Partition log = broker.addTopic(Topic.TRANSACTION_STATE_TOPIC_NAME, List.of(1, 2));
+        broker.fetch(log, 2, 0);
+        broker.replicas.controllerContact().answered();
+        broker.time.sleep(1000);
+        if (hearsController) {
+            broker.replicas.controllerContact().answered();
+        }
+        if (hearsFollower) {
+            broker.fetch(log, 2, 0);
+        }
+
+        var coordinator = new ReplacedCoordinator(broker.replicas, id -> 0, broker.time);
+        assertEquals(reported, coordinator.report("job", found));
+        var verified = AddPartitionsToTxnResponse.resultForTransaction("job", Map.of(LeaderFixture.TP, found));
+        assertEquals(Map.of(LeaderFixture.TP, reported),
+            AddPartitionsToTxnResponse.errorsForTransaction(coordinator.report(verified).topicResults()));
+    }
+}
