@@ -33,10 +33,8 @@ def differing(counts: Path) -> list[str]:
 
 
 @pytest.mark.skipif(not PUBLISHED, reason="no published page has its counts in docs/results/counts yet")
-@pytest.mark.timeout(2400)  # the twelve trials beside stock take four minutes of a processor
-@pytest.mark.parametrize(
-    "counts", [pytest.param(c, id=c.name, marks=[pytest.mark.variant] if c.name == "stock" else []) for c in PUBLISHED]
-)
+@pytest.mark.timeout(2400)  # a large campaign takes minutes
+@pytest.mark.parametrize("counts", PUBLISHED, ids=lambda counts: counts.name)
 @pytest.mark.variant
 def test_each_published_page_is_the_page_of_its_counts(counts: Path) -> None:
     folder = counts.relative_to(ROOT)

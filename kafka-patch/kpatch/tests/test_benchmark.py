@@ -115,7 +115,7 @@ def test_a_choice_that_no_benchmark_has_is_refused(listing: str, chosen: dict[st
 
 
 def test_the_published_rows_are_those_of_the_rounds_beside_the_page() -> None:
-    results = paths.PROJECT / "docs" / "results" / "counts" / "steps"
+    results = Path(__file__).parent / "data" / "steps"
     tables = [table(read_rounds(file.read_text())) for file in results.glob("*.json")]
     published = {line for line in (results / "report.md").read_text().splitlines() if line.startswith("|")}
     assert published and published == {line for text in tables for line in text.splitlines()}
