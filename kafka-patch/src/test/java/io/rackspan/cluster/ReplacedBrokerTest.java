@@ -7,10 +7,11 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AddPartitionsToTxnResponse;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-import io.rackspan.transaction.ReplacedCoordinator;
+import io.rackspan.transaction.ReplacedBroker;
 
 import java.util.List;
 import java.util.Map;
@@ -18,17 +19,30 @@ import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /** Broker 1 leads the transaction log, and a second has passed, after which it could have been fenced. */
-final class ReplacedCoordinatorTest extends StalledFollowerTest {
+final class ReplacedBrokerTest extends StalledFollowerTest {
+
+    @Test
+    void aRejectedWriteCausesALookupUntilTheControllerAnswers() {
+        lead(TWO_RACKS, 1, 2, 3);
+        var leader = new ReplacedBroker(broker.replicas, id -> 0, broker.time);
+        broker.replicas.controllerContact().answered();
+        pass(1000, 2);
+        assertEquals(Errors.NOT_LEADER_OR_FOLLOWER, leader.reportWrite(LeaderFixture.TP, Errors.NOT_ENOUGH_REPLICAS));
+        assertEquals(Errors.MESSAGE_TOO_LARGE, leader.reportWrite(LeaderFixture.TP, Errors.MESSAGE_TOO_LARGE));
+        broker.replicas.controllerContact().answered();
+        assertEquals(Errors.NOT_ENOUGH_REPLICAS, leader.reportWrite(LeaderFixture.TP, Errors.NOT_ENOUGH_REPLICAS));
+    }
 
     @ParameterizedTest
     @CsvSource({
         "2, false, false, INVALID_TXN_STATE, COORDINATOR_NOT_AVAILABLE",
         "2, false, false, PRODUCER_FENCED, COORDINATOR_NOT_AVAILABLE",
+        "2, false, false, CONCURRENT_TRANSACTIONS, COORDINATOR_NOT_AVAILABLE",
         "2, false, false, NONE, NONE",
         "2, true, false, PRODUCER_FENCED, PRODUCER_FENCED",
         "2, false, true, PRODUCER_FENCED, PRODUCER_FENCED",
         "1, false, false, PRODUCER_FENCED, PRODUCER_FENCED"})
-    void fatalErrorsAreHeldBackOnlyInDoubt(String minRacks, boolean hearsController, boolean hearsFollower,
+    void errorsCauseALookupOnlyDuringDoubt(String minRacks, boolean hearsController, boolean hearsFollower,
                                            Errors found, Errors reported) {
         lead(Map.of("min.insync.racks", minRacks), 1, 2, 3);
         Partition log = broker.addTopic(Topic.TRANSACTION_STATE_TOPIC_NAME, List.of(1, 2));
@@ -42,7 +56,7 @@ final class ReplacedCoordinatorTest extends StalledFollowerTest {
             broker.fetch(log, 2, 0);
         }
 
-        var coordinator = new ReplacedCoordinator(broker.replicas, id -> 0, broker.time);
+        var coordinator = new ReplacedBroker(broker.replicas, id -> 0, broker.time);
         assertEquals(reported, coordinator.report("job", found));
         var verified = AddPartitionsToTxnResponse.resultForTransaction("job", Map.of(LeaderFixture.TP, found));
         assertEquals(Map.of(LeaderFixture.TP, reported),

@@ -18,13 +18,13 @@ import java.util.Set;
 import java.util.function.ToIntFunction;
 
 /**
- * Keeps a transaction coordinator that may have been fenced behind a cut link from ending a producer. It lacks the
- * additions and epochs that its successor has recorded, so it takes correct requests for invalid ones.
+ * The errors for transactional producers at a broker that may have been fenced behind a cut link. It lacks what its
+ * successors have recorded and completes nothing, so Kafka's errors would end a producer or keep it retrying here.
  */
-public final class ReplacedCoordinator {
+public final class ReplacedBroker {
 
-    private static final Set<Errors> JUDGED_FROM_CACHE = Set.of(Errors.INVALID_TXN_STATE, Errors.PRODUCER_FENCED,
-        Errors.INVALID_PRODUCER_EPOCH, Errors.INVALID_PRODUCER_ID_MAPPING, Errors.TRANSACTION_ABORTABLE);
+    private static final Set<Errors> RETRIED_AT_SAME_LEADER =
+        Set.of(Errors.NOT_ENOUGH_REPLICAS, Errors.NOT_ENOUGH_RACKS, Errors.CONCURRENT_TRANSACTIONS);
     /** Shorter than the silence before any early fencing. */
     private static final long SILENCE_MS = FailoverConfigs.MIN_TIMEOUT_MS * 3 / 4;
 
@@ -32,16 +32,19 @@ public final class ReplacedCoordinator {
     private final ToIntFunction<String> partitionFor;
     private final Time time;
 
-    public ReplacedCoordinator(ReplicaManager replicas, ToIntFunction<String> partitionFor, Time time) {
+    public ReplacedBroker(ReplicaManager replicas, ToIntFunction<String> partitionFor, Time time) {
         this.replicas = replicas;
         this.partitionFor = partitionFor;
         this.time = time;
     }
 
-    /** The error that the client gets. After COORDINATOR_NOT_AVAILABLE it looks up the coordinator and retries. */
+    /** The error of the coordinator. After COORDINATOR_NOT_AVAILABLE, the client looks it up again. */
     public Errors report(String transactionalId, Errors error) {
-        return JUDGED_FROM_CACHE.contains(error) && transactionalId != null && isInDoubt(transactionalId)
-            ? Errors.COORDINATOR_NOT_AVAILABLE : error;
+        if (error == Errors.NONE || transactionalId == null || !hasLostController()) {
+            return error;
+        }
+        var log = new TopicPartition(Topic.TRANSACTION_STATE_TOPIC_NAME, partitionFor.applyAsInt(transactionalId));
+        return mayHaveSuccessor(log) ? Errors.COORDINATOR_NOT_AVAILABLE : error;
     }
 
     /** The same for each partition of a verification. */
@@ -51,13 +54,19 @@ public final class ReplacedCoordinator {
         return result;
     }
 
-    private boolean isInDoubt(String transactionalId) {
+    /** The error of a transactional write. After NOT_LEADER_OR_FOLLOWER, the client refreshes its metadata. */
+    public Errors reportWrite(TopicPartition partition, Errors error) {
+        return RETRIED_AT_SAME_LEADER.contains(error) && hasLostController() && mayHaveSuccessor(partition)
+            ? Errors.NOT_LEADER_OR_FOLLOWER : error;
+    }
+
+    private boolean hasLostController() {
         // Kafka's tests pass a mocked replica manager, which has no contact.
-        if (replicas.controllerContact() == null || replicas.controllerContact().silentMs() < SILENCE_MS) {
-            return false;
-        }
+        return replicas.controllerContact() != null && replicas.controllerContact().silentMs() >= SILENCE_MS;
+    }
+
+    private boolean mayHaveSuccessor(TopicPartition log) {
         RackRules rules = replicas.metadataCache().rackRules();
-        var log = new TopicPartition(Topic.TRANSACTION_STATE_TOPIC_NAME, partitionFor.applyAsInt(transactionalId));
         return RackRules.enforcesRacks(rules) && RackspanVersion.hasEarlyFailover(rules.level())
             && replicas.onlinePartition(log).exists(this::hasSilentFollower);
     }
