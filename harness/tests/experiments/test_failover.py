@@ -103,7 +103,8 @@ def test_bad_options_are_rejected(arguments: str) -> None:
 
 def test_written_and_published_reports_follow_from_their_trials(tmp_path: Path) -> None:
     Results(conditions={"Machine": "2 CPUs"}, trials=trials("leader-cut", OURS, 3.0, None)).write(tmp_path)
-    for file in (tmp_path / TRIALS_FILE, project_root() / "harness/tests/data/failover" / TRIALS_FILE):
+    published = (project_root() / "docs/results/counts").glob(f"*/{TRIALS_FILE}")
+    for file in (tmp_path / TRIALS_FILE, project_root() / "harness/tests/data/failover" / TRIALS_FILE, *published):
         assert file.with_name(REPORT_FILE).read_text() == failover_table.report(failover_table.read(file.parent))
 
 
