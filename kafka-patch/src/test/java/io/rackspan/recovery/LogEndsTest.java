@@ -5,6 +5,8 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -111,6 +113,37 @@ final class LogEndsTest extends LogOnDisk {
         crash();
         Files.move(Files.copy(endsFile(), directory.resolve("copy")), endsFile(), StandardCopyOption.ATOMIC_MOVE);
         assertProofStartsAnew();
+    }
+
+    /** A page fault on a hung disk would keep the JVM from its next safepoint. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void fileIsNotMapped() throws IOException {
+        assertFalse(Files.readString(Path.of("/proc/self/maps")).contains(endsFile().getFileName().toString()));
+    }
+
+    @Test
+    void failedWriteLeavesNoOutdatedEnd() throws IOException {
+        LogEnds ends = new LogEnds(directory);
+        ends.publish();
+        LogEnds.Entry entry = ends.add(log);
+        Thread.currentThread().interrupt();
+        entry.set(10);
+        assertTrue(Thread.interrupted());
+        entry.set(11);
+        entry.release(false);
+        ends.add(log).release(true);
+        assertEquals(Optional.of(directory + " has no record of its log ends"),
+            LogEnds.findLoss(directory, List.of(log)));
+    }
+
+    @Test
+    void directoryWhoseLastLogWasDeletedRecordsTheNext() throws IOException {
+        LogEnds ends = new LogEnds(directory);
+        ends.publish();
+        ends.add(log).release(true);
+        ends.add(log).release(false);
+        assertTrue(LogEnds.recordsExactly(directory, List.of(log)));
     }
 
     @Test

@@ -2,7 +2,6 @@
 package io.rackspan.recovery;
 
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.utils.ByteBufferUnmapper;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
@@ -11,7 +10,6 @@ import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -29,9 +27,10 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The end offsets of all logs in one log directory, in a memory-mapped file. An append costs one store, which outlives
- * the process. A log that is shorter at the next start has lost records. Like {@link DiskState}, the file is never
- * flushed, because a reboot ends the proof anyway.
+ * The end offsets of all logs in one log directory, in a file. An append costs one small write, which outlives the
+ * process. A log that is shorter at the next start has lost records. Like {@link DiskState}, the file is never flushed,
+ * because a reboot ends the proof anyway. It is not mapped, because a page fault on a hung disk would keep the JVM from
+ * its next safepoint, which stops the heartbeats too.
  *
  * <p>A restored backup must not pass as current. Entries are therefore keyed by the inodes of the file and of the log's
  * directory, and the file gets a new name at each start, so that copying a backup over it leaves two files.
@@ -45,42 +44,43 @@ final class LogEnds {
     /** An entry is a key and an offset. */
     private static final int ENTRY_BYTES = 2 * Long.BYTES;
     private static final long MISSING_KEY = 1;
-    private static final int CHUNK_BYTES = 4096;
-    private static final int ENTRIES_PER_CHUNK = CHUNK_BYTES / ENTRY_BYTES;
+    private static final long FREE_KEY = 0;
+    private static final int NO_INDEX = -1;
 
     private final Path directory;
-    private final Map<Integer, MappedByteBuffer> chunks = new HashMap<>();
     private final BitSet used = new BitSet();
     private Path file;
     private int open;
+    /** Null unless an entry is open. */
+    private volatile FileChannel channel;
+    private volatile boolean isAbandoned;
 
     /** The entry of one log. Use it only under that log's lock. */
     final class Entry {
 
-        private final int index;
+        private final long key;
+        /** NO_INDEX if the file has no entry, or once it is released. */
+        private int index;
 
-        /** Null if there is no entry, or once it is released. */
-        private ByteBuffer bytes;
-
-        private Entry(int index, ByteBuffer bytes) {
+        private Entry(int index, long key) {
             this.index = index;
-            this.bytes = bytes;
+            this.key = key;
         }
 
         void set(long endOffset) {
-            if (bytes != null) {
-                bytes.putLong(Long.BYTES, endOffset);
+            if (index != NO_INDEX) {
+                overwrite(index, key, endOffset);
             }
         }
 
         /** @param isDeleted false if the next start has to find the log */
         void release(boolean isDeleted) {
-            if (bytes != null) {
+            if (index != NO_INDEX) {
                 if (isDeleted) {
-                    bytes.putLong(0, 0);
+                    overwrite(index, FREE_KEY, 0);
                 }
-                bytes = null;
                 released(index, isDeleted);
+                index = NO_INDEX;
             }
         }
     }
@@ -133,7 +133,7 @@ final class LogEnds {
         while (bytes.remaining() >= ENTRY_BYTES) {
             ends.put(bytes.getLong(), bytes.getLong());
         }
-        ends.remove(0L);
+        ends.remove(FREE_KEY);
         return ends;
     }
 
@@ -143,7 +143,7 @@ final class LogEnds {
             return add(key(file, log), log.logEndOffset());
         } catch (IOException e) {
             warn(e);
-            return new Entry(-1, null);
+            return new Entry(NO_INDEX, FREE_KEY);
         }
     }
 
@@ -154,18 +154,23 @@ final class LogEnds {
         } catch (IOException e) {
             warn(e);
             DiskState.invalidate(List.of(directory.toString()));
-            return new Entry(-1, null);
+            return new Entry(NO_INDEX, FREE_KEY);
         }
     }
 
     private Entry add(long key, long endOffset) throws IOException {
-        int index = used.nextClearBit(0);
-        ByteBuffer chunk = chunk(index / ENTRIES_PER_CHUNK);
-        ByteBuffer bytes = chunk.slice(index % ENTRIES_PER_CHUNK * ENTRY_BYTES, ENTRY_BYTES);
-        bytes.putLong(Long.BYTES, endOffset).putLong(0, key);
-        used.set(index);
-        open++;
-        return new Entry(index, bytes);
+        if (channel == null) {
+            channel = FileChannel.open(file, StandardOpenOption.WRITE);
+        }
+        try {
+            int index = used.nextClearBit(0);
+            write(index, key, endOffset);
+            used.set(index);
+            open++;
+            return new Entry(index, key);
+        } finally {
+            closeIfUnused();
+        }
     }
 
     /** Replaces the file of the previous process, such that a crash at any point leaves exactly one of the two. */
@@ -184,28 +189,40 @@ final class LogEnds {
         }
     }
 
-    private MappedByteBuffer chunk(int number) throws IOException {
-        if (!chunks.containsKey(number)) {
-            long position = (long) number * CHUNK_BYTES;
-            try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
-                // A store into a sparse file would fail on a full disk, and not with an IOException.
-                if (channel.size() < position + CHUNK_BYTES) {
-                    Utils.writeFully(channel.position(position), ByteBuffer.allocate(CHUNK_BYTES));
-                }
-                chunks.put(number, channel.map(FileChannel.MapMode.READ_WRITE, position, CHUNK_BYTES));
-            }
+    private void write(int index, long key, long endOffset) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(ENTRY_BYTES).putLong(key).putLong(endOffset).flip();
+        while (bytes.hasRemaining()) {
+            channel.write(bytes, (long) index * ENTRY_BYTES + bytes.position());
         }
-        return chunks.get(number);
     }
 
-    /** Unmaps the file with its last log, so that a failed disk can be unmounted. */
+    private void overwrite(int index, long key, long endOffset) {
+        if (!isAbandoned) {
+            try {
+                write(index, key, endOffset);
+            } catch (IOException e) {
+                abandon(e);
+            }
+        }
+    }
+
+    /** Deletes the file, because an outdated end would hide a later loss. If that fails, the next append retries. */
+    private synchronized void abandon(IOException cause) {
+        warn(cause);
+        isAbandoned = file.toFile().delete() || Files.notExists(file);
+    }
+
     private synchronized void released(int index, boolean isDeleted) {
         used.set(index, !isDeleted);
-        if (--open == 0) {
-            for (MappedByteBuffer chunk : chunks.values()) {
-                Utils.closeQuietly(() -> ByteBufferUnmapper.unmap(file.toString(), chunk), file.toString());
-            }
-            chunks.clear();
+        open--;
+        closeIfUnused();
+    }
+
+    /** Closes the file with its last log, so that a failed disk can be unmounted. */
+    private void closeIfUnused() {
+        if (open == 0) {
+            Utils.closeQuietly(channel, file.toString());
+            channel = null;
         }
     }
 
