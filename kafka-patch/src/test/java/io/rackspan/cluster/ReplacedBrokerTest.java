@@ -33,6 +33,16 @@ final class ReplacedBrokerTest extends StalledFollowerTest {
         assertEquals(Errors.NOT_ENOUGH_REPLICAS, leader.reportWrite(LeaderFixture.TP, Errors.NOT_ENOUGH_REPLICAS));
     }
 
+    @Test
+    void aTopicThatRequiresOneRackKeepsItsErrors() {
+        lead(TWO_RACKS, 1, 2, 3);
+        Partition other = broker.addTopic("other", List.of(1, 2));
+        broker.replicas.controllerContact().answered();
+        broker.time.sleep(1000);
+        assertEquals(Errors.NOT_ENOUGH_REPLICAS, new ReplacedBroker(broker.replicas, id -> 0, broker.time)
+            .reportWrite(other.topicPartition(), Errors.NOT_ENOUGH_REPLICAS));
+    }
+
     @ParameterizedTest
     @CsvSource({
         "2, false, false, INVALID_TXN_STATE, COORDINATOR_NOT_AVAILABLE",

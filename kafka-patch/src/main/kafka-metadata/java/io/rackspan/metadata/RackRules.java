@@ -172,6 +172,12 @@ public final class RackRules {
         return rules == null || rules.level == 0;
     }
 
+    /** True if early failover is available and the topic requires several racks or is degraded; false for null. */
+    public static boolean guardsAgainstStaleLeaders(RackRules rules, String topic) {
+        return rules != null && RackspanVersion.hasEarlyFailover(rules.level)
+            && (rules.minRacks(topic) > 1 || rules.degrade(topic) != null);
+    }
+
     /** True if the rules are in force and {@link #requiresRacks require racks}. */
     public static boolean enforcesRacks(RackRules rules) {
         return !isOff(rules) && rules.requiresRacks();

@@ -9,7 +9,6 @@ import org.apache.kafka.common.errors.OutOfOrderSequenceException;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.metadata.MetadataCache;
 
-import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.RackRules;
 
 /**
@@ -63,9 +62,7 @@ public final class SequenceGaps {
     }
 
     private boolean applies() {
-        RackRules rules = metadata.rackRules();
-        return watch != null && rules != null && RackspanVersion.hasEarlyFailover(rules.level()) &&
-            (racks.minRacks() > 1 || racks.isDegraded());
+        return watch != null && RackRules.guardsAgainstStaleLeaders(metadata.rackRules(), partition.topic());
     }
 
     private boolean isInDoubt(long nowMs) {

@@ -18,7 +18,6 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.RackRules;
 import io.rackspan.network.Handshakes;
 
@@ -70,7 +69,8 @@ public final class StrandedConsumers {
      */
     public OptionalInt referral(Partition partition, FetchParams fetch, long offset) {
         if (!fetch.isFromConsumer() || fetch.fetchOnlyLeader()
-                || !replicas.controllerContact().wasLostWithin(SENDS_BACK_MS) || !applies(partition.topic())) {
+                || !replicas.controllerContact().wasLostWithin(SENDS_BACK_MS)
+                || !RackRules.guardsAgainstStaleLeaders(replicas.metadataCache().rackRules(), partition.topic())) {
             return OptionalInt.empty();
         }
         PartitionRegistration known = registration(partition);
@@ -88,12 +88,6 @@ public final class StrandedConsumers {
             throw new NotLeaderOrFollowerException("Fetch " + partition.topicPartition() + " from its leader.");
         }
         return OptionalInt.empty();
-    }
-
-    private boolean applies(String topic) {
-        RackRules rules = replicas.metadataCache().rackRules();
-        return rules != null && RackspanVersion.hasEarlyFailover(rules.level())
-            && (rules.minRacks(topic) > 1 || rules.degrade(topic) != null);
     }
 
     private PartitionRegistration registration(Partition partition) {

@@ -57,6 +57,7 @@ public final class ReplacedBroker {
     /** The error of a transactional write. After NOT_LEADER_OR_FOLLOWER, the client refreshes its metadata. */
     public Errors reportWrite(TopicPartition partition, Errors error) {
         return RETRIED_AT_SAME_LEADER.contains(error) && hasLostController() && mayHaveSuccessor(partition)
+            && RackRules.guardsAgainstStaleLeaders(replicas.metadataCache().rackRules(), partition.topic())
             ? Errors.NOT_LEADER_OR_FOLLOWER : error;
     }
 
