@@ -64,11 +64,20 @@ final class LeaderDistanceTest {
     }
 
     @Test
+    void incompleteHandshakesAreLong() throws Exception {
+        // The kernel drops further handshakes once the backlog is full.
+        try (ServerSocket full = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            assertTrue(new Handshakes(new BrokerEndPoint(1, "127.0.0.1", full.getLocalPort())).takeAtLeast(1).join());
+        }
+    }
+
+    @Test
     void handshakesNeedOnlyAnOpenPort() throws Exception {
         Handshakes handshakes;
         try (ServerSocket neverAccepts = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"))) {
             handshakes = new Handshakes(new BrokerEndPoint(1, "127.0.0.1", neverAccepts.getLocalPort()));
-            assertTrue(handshakes.takeAtLeast(1).join());
+            assertTrue(handshakes.succeed().join());
+            assertFalse(handshakes.takeAtLeast(1).join(), "only the thread was late");
             assertFalse(handshakes.takeAtLeast(TimeUnit.HOURS.toNanos(1)).join());
         }
         assertFalse(handshakes.succeed().join());

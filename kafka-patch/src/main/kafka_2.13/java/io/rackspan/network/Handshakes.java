@@ -6,44 +6,67 @@ import org.apache.kafka.server.network.BrokerEndPoint;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.SocketTimeoutException;
 import java.nio.channels.SocketChannel;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /** Times TCP handshakes with a broker, on a thread of its own. The connections carry no data. */
 public record Handshakes(BrokerEndPoint broker) {
 
-    /** This thread can itself be late on a busy machine, but rarely so often. */
     private static final int SAMPLES = 6;
     private static final int TIMEOUT_MS = 1000;
 
-    /** Whether each of several handshakes succeeds and takes at least this long. */
+    /**
+     * Whether none of several handshakes is faster than this, and half are still incomplete then. One that is found
+     * complete later proves nothing, because this thread may have waited for a core.
+     */
     public CompletableFuture<Boolean> takeAtLeast(long nanos) {
-        return start(SAMPLES, nanos);
+        return start(() -> areLong(nanos));
     }
 
     /** Whether one handshake succeeds. */
     public CompletableFuture<Boolean> succeed() {
-        return start(1, 0);
+        return start(() -> {
+            try {
+                connect(TIMEOUT_MS);
+                return true;
+            } catch (IOException e) {
+                return false;
+            }
+        });
     }
 
-    private CompletableFuture<Boolean> start(int samples, long nanos) {
-        return CompletableFuture.supplyAsync(() -> areAllLong(samples, nanos),
+    private CompletableFuture<Boolean> start(Supplier<Boolean> probe) {
+        return CompletableFuture.supplyAsync(probe,
             task -> KafkaThread.daemon("handshakes-" + broker.id(), task).start());
     }
 
-    private boolean areAllLong(int samples, long nanos) {
-        InetSocketAddress address = new InetSocketAddress(broker.host(), broker.port());
-        for (int sample = 0; sample < samples; sample++) {
-            try (SocketChannel channel = SocketChannel.open()) {
-                long start = System.nanoTime();
-                channel.socket().connect(address, TIMEOUT_MS);
-                if (System.nanoTime() - start < nanos) {
+    private boolean areLong(long nanos) {
+        int timeoutMs = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(nanos));
+        int incomplete = 0;
+        for (int sample = 0; sample < SAMPLES; sample++) {
+            try {
+                if (connect(timeoutMs) < nanos) {
                     return false;
                 }
+            } catch (SocketTimeoutException e) {
+                incomplete++;
             } catch (IOException e) {
                 return false;
             }
         }
-        return true;
+        return incomplete >= SAMPLES / 2;
+    }
+
+    /** Returns the nanoseconds until this thread saw the connection. */
+    private long connect(int timeoutMs) throws IOException {
+        InetSocketAddress address = new InetSocketAddress(broker.host(), broker.port());
+        try (SocketChannel channel = SocketChannel.open()) {
+            long start = System.nanoTime();
+            channel.socket().connect(address, timeoutMs);
+            return System.nanoTime() - start;
+        }
     }
 }
