@@ -130,6 +130,7 @@ final class LogEndsTest extends LogOnDisk {
         Thread.currentThread().interrupt();
         entry.set(10);
         assertTrue(Thread.interrupted());
+        assertFalse(Files.exists(directory.resolve(DiskState.FILE_NAME)), "the log ends may be undeletable");
         entry.set(11);
         entry.release(false);
         ends.add(log).release(true);

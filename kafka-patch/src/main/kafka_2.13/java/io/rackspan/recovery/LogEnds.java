@@ -51,6 +51,7 @@ final class LogEnds {
     private final BitSet used = new BitSet();
     private Path file;
     private int open;
+    private boolean hasWarned;
     /** Null unless an entry is open. */
     private volatile FileChannel channel;
     private volatile boolean isAbandoned;
@@ -206,9 +207,10 @@ final class LogEnds {
         }
     }
 
-    /** Deletes the file, because an outdated end would hide a later loss. If that fails, the next append retries. */
+    /** An outdated end would hide a later loss. Deleting either of the two files ends the proof. */
     private synchronized void abandon(IOException cause) {
         warn(cause);
+        DiskState.invalidate(List.of(directory.toString()));
         isAbandoned = file.toFile().delete() || Files.notExists(file);
     }
 
@@ -227,6 +229,10 @@ final class LogEnds {
     }
 
     private void warn(IOException e) {
+        if (hasWarned) {
+            return;
+        }
+        hasWarned = true;
         LOG.warn("Cannot record log ends in {}: {}. After a crash of this broker, protected partitions may wait for "
             + "all of their replicas.", directory, e.toString());
     }
