@@ -127,10 +127,11 @@ final class LogEndsTest extends LogOnDisk {
         LogEnds ends = new LogEnds(directory);
         ends.publish();
         LogEnds.Entry entry = ends.add(log);
+        Path proof = Files.writeString(directory.resolve(DiskState.FILE_NAME), "");
         Thread.currentThread().interrupt();
         entry.set(10);
         assertTrue(Thread.interrupted());
-        assertFalse(Files.exists(directory.resolve(DiskState.FILE_NAME)), "the log ends may be undeletable");
+        assertFalse(Files.exists(proof), "the log ends may be undeletable");
         entry.set(11);
         entry.release(false);
         ends.add(log).release(true);
