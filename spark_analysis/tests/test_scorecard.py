@@ -111,3 +111,9 @@ def test_the_page_follows_from_the_histograms(spark: SparkSession, tmp_path: Pat
     recompute(tmp_path / "out", tmp_path / "again", print)
     first, again = ((tmp_path / name / "report.md").read_text() for name in ("out", "again"))
     assert first == again and "550 µs" in first
+
+
+def test_counts_of_release_4_3_1_3_still_give_their_page(tmp_path: Path) -> None:
+    recompute(Path(__file__).parent / "data" / "scorecard-counts", tmp_path, print)
+    page = (tmp_path / "report.md").read_text()
+    assert "| Ordinary load: p50 | 26.4 ms | 120 ms |" in page and "Not measured" not in page
