@@ -41,8 +41,10 @@ def test_index_links_to_every_page() -> None:
 
 
 def test_readme_figures_are_on_the_pages_that_they_link_to() -> None:
-    results = read("README.md").partition("## Results")[2].partition("\n## ")[0].split("\n- ")[1:]
-    assert results
+    section = read("README.md").partition("## Results")[2].partition("\n## ")[0]
+    # A result extends from a paragraph whose first line has a link to the next such paragraph.
+    unlinked, *results = re.split(r"\n\n(?=.*\]\()", section)
+    assert results and not unlinked
     for result in results:
         [page] = re.findall(r"\]\(([^)#]+)", result)
         figures = re.findall(r"\d+(?:[.,]\d+)+", result)
