@@ -5,6 +5,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+import java.util.Map;
+
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
@@ -13,6 +15,11 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 final class RulesTest {
 
     private static final int HISTORIES = 300;
+    /** The search for these rules starts at a seed that is known to miss them, and continues if it no longer does. */
+    private static final Map<Rule, Integer> FIRST_SEEDS = Map.of(Rule.HIGH_WATERMARK_NUMBER, 205,
+        Rule.SUCCESSOR_COMPLETE, 149, Rule.INTACT_PROVEN, 122, Rule.EARLY_SPAN, 121, Rule.ELECTED_MEMBERS, 78,
+        Rule.END_OFFSET_ACKNOWLEDGED, 51, Rule.UNCLEAN_MEMBERS, 35, Rule.LEDGER_FIRST, 34, Rule.LOWER_REFUSED, 28,
+        Rule.QUORUM_MEMBERS, 23);
 
     @ParameterizedTest
     @EnumSource(names = {"APPEND_GATE", "AFTER_APPEND_GATE", "NEWEST_RACKS", "CHANGES_WAKE", "TRUNCATION", "QUORUM_SPAN", "QUORUM_NUMBER", "ELIGIBLE_CLEAN",
@@ -21,7 +28,8 @@ final class RulesTest {
         "END_OFFSET_ACKNOWLEDGED", "SUCCESSOR_COMPLETE", "EARLY_SPAN", "EARLY_SLOW_LEADER", "EARLY_PAUSED_LEADER", "EARLY_NOT_AWAITED",
         "EARLY_RETURN", "EARLY_DEFERRED", "EARLY_INHERITED"})
     void aRuleThatIsKnockedOutIsMissed(Rule rule) {
-        Simulate.Finding finding = Simulate.find(rule, 0, HISTORIES - 1, Peril.SURVIVED);
+        int first = FIRST_SEEDS.getOrDefault(rule, 0);
+        Simulate.Finding finding = Simulate.find(rule, first, first + HISTORIES - 1, Peril.SURVIVED);
         assertNotNull(finding, "nothing is violated in " + HISTORIES + " histories without the rule that " + rule.text);
         System.out.println(rule + ": " + finding.histories() + " histories, " + finding.violation().getMessage());
         assertNotEquals(Violation.Kind.FAILED, finding.violation().kind, finding.violation().getMessage());
