@@ -12,6 +12,9 @@ from harness.distribution.locate import Distribution
 from harness.spec.topology import Node
 
 FULL = ("-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyPercent=35")
+# The serial collector has no pause goal. With a large young generation on shared cores, it pauses a follower until that
+# leaves the ISR. Huge pages save page faults, and a kernel without them causes only a warning in the console log.
+_QUICK_NODE = ("-Xmn32m", "-XX:+UseTransparentHugePages")
 NO_JMX = "-Djava.awt.headless=true"  # in place of the JMX agent, which scripts start where no option is set
 
 
@@ -45,8 +48,9 @@ class JvmOptions:
         if self.agent is not None:
             jar, rules = self.agent
             agent = f"-javaagent:{jar}={node.address}:{node.metrics_port}:{rules}"
+        flags = [*self.flags(), *(_QUICK_NODE if self.mode == "quick" else ())]
         # Tests read only the current log files, so these must not roll by size.
-        return option_variables(self.flags(), [agent, "-Dkafka.logs.file.size=1024GB"]) | {
+        return option_variables(flags, [agent, "-Dkafka.logs.file.size=1024GB"]) | {
             "KAFKA_HEAP_OPTS": f"-Xms{node.heap} -Xmx{node.heap}",
             "KAFKA_JMX_OPTS": NO_JMX,
             "EXTRA_ARGS": "-name kafkaServer",  # no log of garbage collections
