@@ -37,7 +37,7 @@ ELSEWHERE = {
     "./rackspan test --full": "runs this test",
     "./rackspan test --changed": "test_stage_selection.py",
     "./rackspan test --safety": ".ci/run",
-    "./rackspan test --shard today": ".ci/run",
+    "./rackspan test --shard commit": ".ci/run",
     "./rackspan build": "before the stages",
     "gradle dist": "before the stages",
     "gradle stockDist": "before the stages",
