@@ -25,7 +25,7 @@ def pipelining_jar(libs: Path, jar: Path) -> Path:
     edits = {
         sources / "network/ProduceReadAhead.java": {
             **_ANY_TOPIC,
-            "rules.minRacks(topic) > 1": "true",
+            "rules.requiresRacksOrIsDegraded(topic)": "true",
             "isEnabled.test(PipeliningConfigs.READ_AHEAD_NON_IDEMPOTENT_ENABLE)": "true",
             "rate.mark();": f"rate.mark(); {_record_use(READ_AHEAD)}",
         },

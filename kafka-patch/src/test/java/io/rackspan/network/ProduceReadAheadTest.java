@@ -13,6 +13,7 @@ import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.metrics.Quota;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.apache.kafka.common.utils.MockTime;
@@ -52,6 +53,9 @@ final class ProduceReadAheadTest {
     private static final TopicIdPartition PLAIN = new TopicIdPartition(Uuid.randomUuid(), 0, "plain");
     private static final Session SESSION = new Session(KafkaPrincipal.ANONYMOUS, InetAddress.getLoopbackAddress());
     private static final long HANDLER_NANOS = 40_000_000;
+    private static final long LONG_WAIT_NANOS = 5 * Crowding.OVERLOAD_NANOS;
+    private static final int NEVER = Integer.MAX_VALUE;
+    private static final RackRules LEVEL_3 = rules(3);
 
     private final MockTime time = new MockTime();
     private final Metrics metrics = new Metrics(time);
@@ -82,13 +86,72 @@ final class ProduceReadAheadTest {
     }
 
     private ProduceReadAhead.Appended append(int size, boolean idempotent, TopicIdPartition... partitions) {
+        return readAhead.decide(request("busy", size, 0), List.of(partitions), idempotent, LEVEL_3);
+    }
+
+    private RequestChannel.Request request(String connection, int size, long waitNanos) {
+        RequestHeader header = new RequestHeader(ApiKeys.PRODUCE, (short) 9, "tenant", 1);
         RequestChannel.Request request = mock(RequestChannel.Request.class);
+        when(request.context()).thenReturn(new RequestContext(header, connection, null, null, null, null, null, false));
+        when(request.startTimeNanos()).thenReturn(time.nanoseconds() - HANDLER_NANOS - waitNanos);
         when(request.sizeInBytes()).thenReturn(size);
         when(request.session()).thenReturn(SESSION);
-        when(request.header()).thenReturn(new RequestHeader(ApiKeys.PRODUCE, (short) 9, "tenant", 1));
+        when(request.header()).thenReturn(header);
         when(request.apiLocalCompleteTimeNanos()).thenReturn(-1L);
         when(request.requestDequeueTimeNanos()).thenReturn(time.nanoseconds() - HANDLER_NANOS);
-        return readAhead.decide(request, List.of(partitions), idempotent, rules(3));
+        return request;
+    }
+
+    private boolean write(String connection, TopicIdPartition partition, long waitNanos) {
+        var appended = readAhead.decide(request(connection, 100, waitNanos), List.of(partition), true, LEVEL_3);
+        appended.complete(true);
+        return appended.readsAhead();
+    }
+
+    /** A busy producer writes for 5 s, beside another with this gap. Returns how often it was not read ahead. */
+    private int suspensions(long waitNanos, int otherGapMs) {
+        int suspended = 0;
+        for (int ms = 100; ms <= 5000; ms += 100) {
+            time.sleep(100);
+            if (ms % otherGapMs == 0) {
+                write("other", PLAIN, waitNanos);
+            }
+            suspended += write("busy", RACKS, waitNanos) ? 0 : 1;
+        }
+        return suspended;
+    }
+
+    @Test
+    void anOverloadedBrokerYieldsToALightProducerUntilItLeaves() {
+        suspensions(LONG_WAIT_NANOS, 500);
+        assertEquals(50, suspensions(LONG_WAIT_NANOS, 500));
+        suspensions(LONG_WAIT_NANOS, NEVER);
+        assertEquals(0, suspensions(LONG_WAIT_NANOS, NEVER));
+    }
+
+    @Test
+    void overloadEndsAtHalfOfItsThreshold() {
+        suspensions(LONG_WAIT_NANOS, 500);
+        for (int period = 0; period < 5; period++) {
+            assertEquals(50, suspensions(Crowding.OVERLOAD_NANOS * 3 / 4, 500));
+        }
+        assertTrue(suspensions(0, 500) > suspensions(0, 500));
+        assertEquals(0, suspensions(0, 500));
+    }
+
+    @Test
+    void overloadAloneSuspendsNothing() {
+        assertEquals(0, suspensions(LONG_WAIT_NANOS, 100), "both producers are busy");
+        time.sleep(1000);
+        assertEquals(0, suspensions(LONG_WAIT_NANOS, NEVER), "a producer does not yield to its own pause");
+    }
+
+    @Test
+    void shortWaitsAndOnePauseOfTheBrokerAreNoOverload() {
+        assertEquals(0, suspensions(Crowding.OVERLOAD_NANOS / 2, 500));
+        write("busy", RACKS, 100 * LONG_WAIT_NANOS);
+        write("other", PLAIN, 100 * LONG_WAIT_NANOS);
+        assertEquals(0, suspensions(Crowding.OVERLOAD_NANOS / 2, 500));
     }
 
     /** Kafka allows a burst of ten times the rate, which two and a half requests use up. */

@@ -172,10 +172,14 @@ public final class RackRules {
         return rules == null || rules.level == 0;
     }
 
+    /** True if the topic requires several racks, or has a degrade that may have lowered its minimum. */
+    public boolean requiresRacksOrIsDegraded(String topic) {
+        return minRacks(topic) > 1 || degrade(topic) != null;
+    }
+
     /** True if early failover is available and the topic requires several racks or is degraded; false for null. */
     public static boolean guardsAgainstStaleLeaders(RackRules rules, String topic) {
-        return rules != null && RackspanVersion.hasEarlyFailover(rules.level)
-            && (rules.minRacks(topic) > 1 || rules.degrade(topic) != null);
+        return rules != null && RackspanVersion.hasEarlyFailover(rules.level) && rules.requiresRacksOrIsDegraded(topic);
     }
 
     /** True if the rules are in force and {@link #requiresRacks require racks}. */

@@ -46,7 +46,7 @@ public final class EarlyBatches {
             return;
         }
         String topic = partition.topic();
-        if (acks == ProduceAcks.MIN_INSYNC_REPLICAS || rules.minRacks(topic) > 1 || rules.degrade(topic) != null) {
+        if (acks == ProduceAcks.MIN_INSYNC_REPLICAS || rules.requiresRacksOrIsDegraded(topic)) {
             rejections.add(new Key(partition, batch.producerId()), batch, OutOfTurn::new);
         }
     }

@@ -126,7 +126,11 @@ final class Pipeline {
             handling = null;
         }
         if (!(response instanceof RequestChannel.ReadAheadResponse)) {
-            slots.stream().filter(slot -> slot.request == response.request()).forEach(slot -> slot.response = response);
+            for (Slot slot : slots) {
+                if (slot.request == response.request()) {
+                    slot.response = response;
+                }
+            }
         }
     }
 

@@ -39,11 +39,13 @@ public final class ProduceReadAhead {
 
     /** A request between its append and its response. */
     public final class Appended {
+        private final String connection;
         private final List<Share> shares = new ArrayList<>();
         private List<QuotaDeposit> deposits = List.of();
         private boolean readsAhead;
 
-        private Appended() {
+        private Appended(String connection) {
+            this.connection = connection;
         }
 
         public boolean readsAhead() {
@@ -55,6 +57,7 @@ public final class ProduceReadAhead {
             long now = time.nanoseconds();
             shares.forEach(share -> share.window().remove(share.waiting(), acknowledged, now));
             deposits.forEach(deposit -> deposit.refund(time));
+            crowding.answered(connection, now);
         }
     }
 
@@ -62,6 +65,7 @@ public final class ProduceReadAhead {
     private final QuotaManagers quotas;
     private final Time time;
     private final Meter rate;
+    private final Crowding crowding;
     private final Map<TopicIdPartition, AppendWindow> windows = new ConcurrentHashMap<>();
     private final AtomicLong lastSweepNanos = new AtomicLong();
 
@@ -71,6 +75,7 @@ public final class ProduceReadAhead {
         this.quotas = quotas;
         this.time = time;
         this.rate = metrics.newMeter(RATE, "requests", TimeUnit.SECONDS);
+        this.crowding = new Crowding(time.nanoseconds());
     }
 
     /** True if the level allows read-ahead. */
@@ -86,7 +91,7 @@ public final class ProduceReadAhead {
         if (RackRules.isOff(rules)) {
             return false;
         }
-        return rules.minRacks(topic) > 1 || rules.degrade(topic) != null || hasRequiredRacks(topics.getTopic(topic));
+        return rules.requiresRacksOrIsDegraded(topic) || hasRequiredRacks(topics.getTopic(topic));
     }
 
     /** Lowering the minimum pins all partitions that exist, which include the first. */
@@ -102,12 +107,14 @@ public final class ProduceReadAhead {
      */
     public Appended decide(RequestChannel.Request request, Iterable<TopicIdPartition> partitions, boolean idempotent,
                            RackRules rules) {
-        Appended appended = new Appended();
+        Appended appended = new Appended(request.context().connectionId);
         if (!isEnabled.test(PipeliningConfigs.READ_AHEAD_ENABLE)) {
             return appended;
         }
         boolean fits = enqueue(appended.shares, request.sizeInBytes(), partitions, rules);
-        if (fits && (idempotent || isEnabled.test(PipeliningConfigs.READ_AHEAD_NON_IDEMPOTENT_ENABLE))) {
+        boolean crowds =
+            crowding.received(appended.connection, request.startTimeNanos(), request.requestDequeueTimeNanos());
+        if (fits && !crowds && (idempotent || isEnabled.test(PipeliningConfigs.READ_AHEAD_NON_IDEMPOTENT_ENABLE))) {
             QuotaDeposit bytes = QuotaDeposit.chargeBytes(quotas.produce(), request, time);
             QuotaDeposit handlerTime = QuotaDeposit.chargeHandlerTime(quotas.request(), request, time);
             appended.deposits = List.of(bytes, handlerTime);
