@@ -25,6 +25,8 @@ _BROKER = {
     MIN_REPLICAS: 2,
     "replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector",
     "ssl.cipher.suites": "TLS_CHACHA20_POLY1305_SHA256",  # AES is five times slower in a JVM that starts quickly
+    # With more, chance would decide on each side which small client waits for the encryption of bulk records.
+    "listener.name.secure.num.network.threads": 1,
     "log.cleaner.backoff.ms": 2000,
     "log.segment.delete.delay.ms": 5000,
 }
