@@ -53,9 +53,11 @@ class Load:
 
 
 # The JIT compiler counts calls, and a single producer makes few requests on a slow link.
-WARM_UP = Load("warm-up", produce=replace(_PRODUCER, rate=800, connections=10, spread="round-robin", linger_ms=0))
+WARM_UP = Load(
+    "warm-up", produce=replace(_PRODUCER, rate=800, connections=10, spread="round-robin", linger_ms=0), patience=4
+)
 ORDINARY = Load("ordinary", tuned_for="latency", length=1.5, patience=1.5)
-PEAK = Load("peak", produce=replace(_PRODUCER, rate=1e6, unanswered_kib=8192), tuned_for="throughput", patience=0.4)
+PEAK = Load("peak", produce=replace(_PRODUCER, rate=1e6, unanswered_kib=8192), tuned_for="throughput", patience=1)
 # The scorecard halves this rate until half a core is idle.
 BUSY = Load(
     "busy",
@@ -72,6 +74,7 @@ IDLE = Load("idle", Topic("idle", 2000), produce=None)
 
 TRANSACTION = Load("transaction", Topic("target", 3), None, 100, 100, "commits", jobs=1, length=1.5)
 MANY_JOBS = replace(TRANSACTION, name="many-jobs", jobs=24, length=2.5)
+JOBS_WARM_UP = replace(MANY_JOBS, name="warm-up", patience=WARM_UP.patience).at_distance(0)
 RDKAFKA = replace(TRANSACTION, name="librdkafka", client="librdkafka", length=0.75).at_distance(RTT_MS)
 STREAMS = Load(
     "streams",
@@ -79,6 +82,7 @@ STREAMS = Load(
     replace(_PRODUCER, rate=200, size=200),
     tuned_for="output",
     copied_to=Topic("output", 3),
+    patience=0.5,
 )
 # By rising distance.
 EXACTLY_ONCE = (

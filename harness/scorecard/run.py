@@ -95,7 +95,7 @@ class Rounds:
 
     def measure_all(self) -> None:
         """The loads at 20 ms. Light ones come first, for the JIT compiler's sake, and those that add topics last."""
-        self._warm_up(loads.WARM_UP, self._sides, self.plan.warmup / 2)
+        self._warm_until_quiet(loads.WARM_UP)
         for load in (loads.ORDINARY, loads.CONSUMER, loads.LIMIT, loads.PEAK):
             self._compare_or_note(load)
         self._trace_curves(loads.RTT_MS)
@@ -103,7 +103,7 @@ class Rounds:
         self._compare_or_note(loads.IDLE)
 
     def measure_no_delay(self) -> None:
-        self._warm_up(loads.WARM_UP.at_distance(0), self._sides, self.plan.warmup / 2)
+        self._warm_until_quiet(loads.WARM_UP.at_distance(0))
         self.compare(loads.NO_DELAY)
 
     def measure_other_distances(self) -> None:
@@ -113,7 +113,7 @@ class Rounds:
             self._trace_curves(rtt_ms)
 
     def measure_transactions(self) -> None:
-        self._warm_up(loads.MANY_JOBS.at_distance(0), self._sides, self.plan.warmup / 2)
+        self._warm_until_quiet(loads.JOBS_WARM_UP)
         rtt_ms = 0
         for load in loads.EXACTLY_ONCE:
             if load.rtt_ms != rtt_ms:
@@ -125,8 +125,7 @@ class Rounds:
 
     def compare(self, load: Load) -> dict[str, float]:
         """Each round has one block of each variant. Returns the highest throughput of each."""
-        for side in self._sides if load.patience else ():
-            self._wait_for_compilers(side, load)
+        self._warm_until_quiet(load)
         tuned = {"tuned": self._search(load, self.stock), "rackspan-tuned": self._search(load, self.ours)}
         variants = {"rackspan": _Variant(self.ours), "stock": _Variant(self.stock), **_without_untuned(tuned)}
         variants |= {"level-2": _Variant(self.level_2)} if self.level_2 else {}
@@ -159,10 +158,14 @@ class Rounds:
             with self.progress.step(label), side.under(load, recorded=False) as loaded:
                 loaded.warm_up(seconds)
 
+    def _warm_until_quiet(self, load: Load) -> None:
+        for side in self._sides if load.patience else ():
+            self._wait_for_compilers(side, load)
+
     def _wait_for_compilers(self, side: Side, load: Load) -> None:
         """Applies the load until the JIT compilers are quiet. The report shows if they were not."""
         with (
-            self.progress.step(f"{load.name}: JIT compilers of {side.cluster.name} quiet") as update,
+            self.progress.step(f"{load.name}: {side.cluster.name} warmed up") as update,
             side.under(load, recorded=False) as loaded,
             loaded.sending(),
         ):
@@ -171,6 +174,8 @@ class Rounds:
                 used = loaded.usage(min(_QUIET_S, left))
                 quiet = quiet + 1 if used["jit_cpu_s"] < _QUIET_SHARE * used["brokers_cpu_s"] else 0
                 update(f"{used['jit_cpu_s']:.2f} s of compilation beside {used['brokers_cpu_s']:.2f} s of work")
+        if quiet < 2 and not self.plan.is_smoke_test:
+            self.progress.note("its JIT compilers are still busy; a higher --warmup waits longer for them")
 
     def _search(self, load: Load, side: Side) -> _Variant:
         """The best variant of that side's distribution. Each search runs once."""
