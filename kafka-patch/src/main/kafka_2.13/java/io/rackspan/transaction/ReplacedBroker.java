@@ -44,7 +44,7 @@ public final class ReplacedBroker {
             return error;
         }
         var log = new TopicPartition(Topic.TRANSACTION_STATE_TOPIC_NAME, partitionFor.applyAsInt(transactionalId));
-        return hasEarlyFailover() && mayHaveSuccessor(log) ? Errors.COORDINATOR_NOT_AVAILABLE : error;
+        return mayHaveSuccessor(log) ? Errors.COORDINATOR_NOT_AVAILABLE : error;
     }
 
     /** The same for each partition of a verification. */
@@ -66,13 +66,10 @@ public final class ReplacedBroker {
         return replicas.controllerContact() != null && replicas.controllerContact().silentMs() >= SILENCE_MS;
     }
 
-    private boolean hasEarlyFailover() {
-        RackRules rules = replicas.metadataCache().rackRules();
-        return RackRules.enforcesRacks(rules) && RackspanVersion.hasEarlyFailover(rules.level());
-    }
-
     private boolean mayHaveSuccessor(TopicPartition log) {
-        return replicas.onlinePartition(log).exists(this::hasSilentFollower);
+        RackRules rules = replicas.metadataCache().rackRules();
+        return RackRules.enforcesRacks(rules) && RackspanVersion.hasEarlyFailover(rules.level())
+            && replicas.onlinePartition(log).exists(this::hasSilentFollower);
     }
 
     /** A successor stops fetching. */
