@@ -66,7 +66,7 @@ final class EarlyRemovalTest extends StalledFollowerTest {
         broker.fetch(offsets, 3, 0);
         broker.produceTo(1, AppendOrigin.COORDINATOR, 0, offsets.topicPartition());
         broker.fetch(offsets, 2, 1);
-        pass(1_000 + ROUND_MS);
+        pass(1_000 + ROUND_MS, 2);
         assertEquals(List.of(1, 2), proposed());
     }
 
@@ -165,6 +165,29 @@ final class EarlyRemovalTest extends StalledFollowerTest {
         assertNobodyIsRemoved();
         pass(STALL_MS - ROUND_MS, 2);
         assertEquals(List.of(), proposed(), "the threshold starts when the others have the append");
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {50, 150})
+    void leaderThatLosesAllLinksRemovesNobody(long lastLinkMs) {
+        lead(TWO_RACKS, 1, 2, 3);
+        CompletableFuture<PartitionResponse> response = broker.produce(-1);
+        pass(lastLinkMs, 2);
+        pass(LONG_MS);
+        assertEquals(List.of(), proposed());
+        pass(STALL_MS, 2, 3);
+        assertEquals(List.of(), proposed());
+        assertEquals(Errors.NONE, error(response));
+    }
+
+    @Test
+    void nextFetchOfAnIdleFollowerAllowsTheRemoval() {
+        lead(TWO_RACKS, 1, 2, 3);
+        broker.produce(-1);
+        fetch(2);
+        pass(500);
+        pass(ROUND_MS, 2);
+        assertEquals(List.of(1, 2), proposed());
     }
 
     @Test

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import io.rackspan.common.Degrade;
 import io.rackspan.transaction.ReplacedBroker;
 
 import java.util.List;
@@ -41,6 +42,17 @@ final class ReplacedBrokerTest extends StalledFollowerTest {
         broker.time.sleep(1000);
         assertEquals(Errors.NOT_ENOUGH_REPLICAS, new ReplacedBroker(broker.replicas, id -> 0, broker.time)
             .reportWrite(other.topicPartition(), Errors.NOT_ENOUGH_REPLICAS));
+    }
+
+    @Test
+    void aDegradeOfReplicasKeepsTheErrorsWhereNoTopicRequiresRacks() {
+        lead(Map.of("min.insync.replicas", "2"), 1, 2, 3);
+        broker.topicConfig(Degrade.NAME,
+            "to=1,from=1,since=2026-01-01T00:00:00Z,until=2999-01-01T00:00:00Z,by=User:a,replicas=1,reason=test");
+        broker.replicas.controllerContact().answered();
+        pass(1000, 2);
+        assertEquals(Errors.CONCURRENT_TRANSACTIONS, new ReplacedBroker(broker.replicas, id -> 0, broker.time)
+            .reportWrite(LeaderFixture.TP, Errors.CONCURRENT_TRANSACTIONS));
     }
 
     @ParameterizedTest

@@ -31,6 +31,7 @@ final class Stalling {
         int rounds = 0;
         while (rounds < LIMIT_ROUNDS && !leader.partition().partitionState().isInflight() && WatchRounds.run(world)) {
             rounds++;
+            fetchAllBut(follower);
         }
         int messages = (choice >> 4) % 3 > 0 ? world.network.deliverPrompt() : 0;
         return "record " + record + " to " + leader.id + ": " + answer + "; " + follower + " stalls for " + rounds
@@ -99,6 +100,7 @@ final class Stalling {
         fetchAllBut(last);
         WatchRounds.run(world);
         meanwhile.run();
+        fetchAllBut(last);
         WatchRounds.run(world);
         world.network.deliverPrompt();
         if (!isInSync(last)) {

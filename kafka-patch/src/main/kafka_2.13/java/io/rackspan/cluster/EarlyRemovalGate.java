@@ -14,6 +14,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 
 import scala.Tuple2;
 
@@ -211,11 +212,12 @@ public final class EarlyRemovalGate {
         if (!wasOverdue && lag.isOverdue() && follower.phase() == Phase.REMOVED) {
             follower.pace.stalled(nowMs); // Otherwise a follower whose every fetch takes too long would never return
         }
-        if (isMember && lag.isAwaited() && !lag.isReplicatedElsewhere() && isReplicated(lag.awaited(), true)) {
+        if (isMember && lag.isAwaited() && !lag.isReplicatedElsewhere()
+                && isReplicated(lag.awaited(), other -> isMember(other.id) || other.phase() == Phase.REMOVED)) {
             lag.markReplicatedElsewhere(nowMs);
         }
         if (isMember && lag.isStalled(nowMs)) {
-            follower.pace.suspect();
+            follower.pace.suspect(nowMs);
         }
         return lag.isAwaited() && (isMember || !lag.isOverdue());
     }
@@ -231,13 +233,16 @@ public final class EarlyRemovalGate {
         return stalled;
     }
 
-    /** A reassignment needs the replicas that it adds, and a hand-over needs the successor. */
+    /**
+     * A reassignment needs the replicas that it adds, and a hand-over needs the successor. If the other followers are
+     * silent too, the leader's own links may have failed.
+     */
     private boolean mayRemove(WatchedFollower follower) {
         int id = follower.id;
         long awaited = follower.lag.awaited();
         return isMember(id) && end(id) < awaited && follower.mayBeProposed() && isInForce() && !gates.elr().holds()
             && watch.settings().isEnabled() && !host.isAdding.test(id) && id != gates.electable().successor()
-            && isReplicated(awaited, false);
+            && isReplicated(awaited, other -> isMember(other.id) && other.pace.hasOutlasted(follower.pace));
     }
 
     /** Call it when the partition's state has the pending shrink, before the write lock is released. */
@@ -250,12 +255,11 @@ public final class EarlyRemovalGate {
     }
 
     /** True if replicas that are not overdue themselves have everything below the offset and meet both minimums. */
-    private boolean isReplicated(long offset, boolean countsRemoved) {
+    private boolean isReplicated(long offset, Predicate<WatchedFollower> counts) {
         List<Integer> holders = List.of();
         for (WatchedFollower follower : followers) {
             int id = follower.id;
-            if (end(id) >= offset && !follower.lag.isOverdue() && isActive(id)
-                    && (isMember(id) || countsRemoved && follower.phase() == Phase.REMOVED)) {
+            if (end(id) >= offset && !follower.lag.isOverdue() && isActive(id) && counts.test(follower)) {
                 holders = with(holders, id);
             }
         }

@@ -42,6 +42,7 @@ final class FollowerPace {
     private int stalls = 0;
     private long stalledAtMs = NOT_STALLED;
     private long calmSinceRealMs;
+    private long suspectedAtMs;
     private volatile boolean isNarrow = false;
     private volatile long narrowUntilRealMs = Long.MIN_VALUE;
     private volatile long advancedAtMs;
@@ -137,8 +138,16 @@ final class FollowerPace {
     }
 
     /** Records that the broker has stalled on one partition. */
-    void suspect() {
-        isSuspected = true;
+    void suspect(long nowMs) {
+        if (!isSuspected) {
+            suspectedAtMs = nowMs;
+            isSuspected = true;
+        }
+    }
+
+    /** True if this broker has fetched any partition since just before the other one was suspected. */
+    boolean hasOutlasted(FollowerPace stalled) {
+        return fetchedAtMs >= stalled.suspectedAtMs - StallWatch.LONGEST_ROUND_MS;
     }
 
     /**

@@ -34,6 +34,8 @@ public final class StallWatch {
     public static final String REMOVED = "EarlyRemovedReplicaCount";
 
     static final long PERIOD_MS = EarlyRemovalConfigs.CHECK_INTERVAL_MS;
+    /** The greatest step of the clock. A longer round is a pause of this broker. */
+    static final long LONGEST_ROUND_MS = 2 * PERIOD_MS;
 
     private static final Logger LOG = LoggerFactory.getLogger(StallWatch.class);
 
@@ -184,7 +186,7 @@ public final class StallWatch {
         long nowMs = time.hiResClockMs();
         long elapsedMs = nowMs - advancedAtMs;
         advancedAtMs = nowMs;
-        clockMs += elapsedMs <= 2 * PERIOD_MS ? elapsedMs : PERIOD_MS;
+        clockMs += elapsedMs <= LONGEST_ROUND_MS ? elapsedMs : PERIOD_MS;
         List<Runnable> due = checks;
         checks = new ArrayList<>(due.size());
         return due;
