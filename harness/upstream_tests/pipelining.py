@@ -1,7 +1,7 @@
 """Read-ahead, fetch streams and pipelined transactions in Kafka's own tests.
 
-All need a topic that requires two racks. Streams also need a distant leader, and read-ahead an idempotent producer.
-A jar in front of the distribution's drops these conditions and records what a test has used.
+All need a topic that requires two racks. Streams also need a distant leader, and read-ahead an idempotent producer
+and no overload. A jar in front of the distribution's drops these conditions and records what a test has used.
 """
 
 from __future__ import annotations
@@ -27,6 +27,7 @@ def pipelining_jar(libs: Path, jar: Path) -> Path:
             **_ANY_TOPIC,
             "rules.requiresRacksOrIsDegraded(topic)": "true",
             "isEnabled.test(PipeliningConfigs.READ_AHEAD_NON_IDEMPOTENT_ENABLE)": "true",
+            "qualifies && crowds": "false",
             "rate.mark();": f"rate.mark(); {_record_use(READ_AHEAD)}",
         },
         sources / "replication/StreamingEndPoint.java": {

@@ -59,12 +59,8 @@ final class Crowding {
             lastLight = new LightRequest(connection, dequeuedNanos);
         }
         LightRequest light = lastLight;
-        boolean crowds =
-            light != null && dequeuedNanos - light.atNanos() < MEMORY_NANOS && !light.connection().equals(connection);
-        if (crowds) {
-            logIfDue(dequeuedNanos);
-        }
-        return crowds;
+        return light != null && dequeuedNanos - light.atNanos() < MEMORY_NANOS
+            && !light.connection().equals(connection);
     }
 
     void answered(String connection, long nowNanos) {
@@ -90,7 +86,8 @@ final class Crowding {
         return nowNanos - overloadedUntilNanos < 0;
     }
 
-    private void logIfDue(long nowNanos) {
+    /** Logs at most once a minute that a request would otherwise have been followed by a read-ahead. */
+    void logSuspension(long nowNanos) {
         if (nowNanos - nextLogNanos >= 0) {
             nextLogNanos = nowNanos + LOG_INTERVAL_NANOS;
             LOG.info("Suspending read-ahead, because produce requests wait {} microseconds for a handler. If this "

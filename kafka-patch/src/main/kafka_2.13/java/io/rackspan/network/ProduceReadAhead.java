@@ -114,7 +114,10 @@ public final class ProduceReadAhead {
         boolean fits = enqueue(appended.shares, request.sizeInBytes(), partitions, rules);
         boolean crowds =
             crowding.received(appended.connection, request.startTimeNanos(), request.requestDequeueTimeNanos());
-        if (fits && !crowds && (idempotent || isEnabled.test(PipeliningConfigs.READ_AHEAD_NON_IDEMPOTENT_ENABLE))) {
+        boolean qualifies = fits && (idempotent || isEnabled.test(PipeliningConfigs.READ_AHEAD_NON_IDEMPOTENT_ENABLE));
+        if (qualifies && crowds) {
+            crowding.logSuspension(time.nanoseconds());
+        } else if (qualifies) {
             QuotaDeposit bytes = QuotaDeposit.chargeBytes(quotas.produce(), request, time);
             QuotaDeposit handlerTime = QuotaDeposit.chargeHandlerTime(quotas.request(), request, time);
             appended.deposits = List.of(bytes, handlerTime);
