@@ -10,7 +10,7 @@ from harness.admin.topics import MIN_RACKS, MIN_REPLICAS
 from harness.common.errors import RackspanError
 from harness.common.own_files import require_own
 from harness.common.progress import Progress
-from harness.differential.draws import Draw
+from harness.differential.draws import WARM_UP, Draw
 from harness.differential.margins import controlled
 from harness.differential.measures import measure
 from harness.differential.results import OK, SIGNATURES, Attempt, Campaign, Control, Outcome, Played
@@ -100,11 +100,20 @@ class _Pair:
         self._sides: list[Side] = []
 
     def play(self, draw: Draw, label: str) -> Attempt:
-        for spec in () if self._sides else self._specs:
-            self._sides.append(self._clusters.enter_context(running_side(spec, self._runs, self._progress)))
+        if not self._sides:
+            self._start()
         with self._progress.step(f"{label}: {draw}"):
             results = play_on_all([side.pipe for side in self._sides], draw)
             return Attempt(*(_evaluate(self._checker, draw, result) for result in results))
+
+    def _start(self) -> None:
+        for spec in self._specs:
+            self._sides.append(self._clusters.enter_context(running_side(spec, self._runs, self._progress)))
+        with self._progress.step("both clusters warmed up"):
+            results = play_on_all([side.pipe for side in self._sides], WARM_UP)
+        for spec, result in zip(self._specs, results, strict=True):
+            if isinstance(result, str):  # the next draw gives the verdict
+                self._progress.note(f"the warm-up of {spec.name} failed: {result}")
 
     def keep_logs(self, draw: Draw) -> None:
         """Copies the nodes' logs into the draw's last run folders, because they are removed with the clusters."""

@@ -77,6 +77,10 @@ class Draw:
         return f"{', '.join(workload)}; {', then '.join(self.operations) or 'no operation'}"
 
 
+# New clusters load classes and create internal topics, which fills the cores. This has no fault to adapt to.
+WARM_UP = Draw(0, 0, "java", "trickle", 1000, 3, (2, 2), "follower", ("transactions", "compaction", "TLS"), ())
+
+
 def draw_of(seed: int, number: int) -> Draw:
     """The draw of that number, starting at 1."""
     block, index = divmod(number - 1, BLOCK)

@@ -32,8 +32,6 @@ _IDLE_CORES, _MOST_HALVINGS = 0.5, 5
 # The compilers are quiet if they take less than this share of the brokers' other CPU time, twice in a row.
 _QUIET_SHARE, _QUIET_S = 0.05, 4.0
 _FINDS_DISTANCE_S = 12  # a follower of Rackspan looks for a distant leader every 10 s
-# No verdict depends on tuned Rackspan, so it takes part in fewer rounds.
-_ROUNDS_OF_TUNED_RACKSPAN = 2
 _BLOCKS = count()
 
 
@@ -129,6 +127,9 @@ class Rounds:
         tuned = {"tuned": self._search(load, self.stock), "rackspan-tuned": self._search(load, self.ours)}
         variants = {"rackspan": _Variant(self.ours), "stock": _Variant(self.stock), **_without_untuned(tuned)}
         variants |= {"level-2": _Variant(self.level_2)} if self.level_2 else {}
+        if load.tuned_for and load.patience and not self.plan.is_smoke_test:
+            for variant in reversed(variants.values()):  # the search's settings have made the JVMs compile again
+                self._wait_for_compilers(variant, replace(load, patience=load.patience / 2))
         rates: dict[str, float] = {}
         with ExitStack() as stack:
             loaded = {role: stack.enter_context(v.side.under(load, v.settings)) for role, v in variants.items()}
@@ -137,11 +138,10 @@ class Rounds:
             for number, row in enumerate(order(self.plan.rounds, len(modes), self.run.manifest["seed"])):
                 with self.progress.step(f"{load.name}: round {number + 1} of {self.plan.rounds}"):
                     for role, each in (modes[place] for place in row):
-                        if role != "rackspan-tuned" or number < _ROUNDS_OF_TUNED_RACKSPAN:
-                            observed = each.block(next(_BLOCKS), load.length * self.plan.seconds)
-                            rate = {"rate": round(load.produce.rate)} if load.produce else {}
-                            record_sample(self.run, load.name, role, number, observed | rate)
-                            rates[role] = max(rates.get(role, 0), observed.get("acked_per_s", 0))
+                        observed = each.block(next(_BLOCKS), load.length * self.plan.seconds)
+                        rate = {"rate": round(load.produce.rate)} if load.produce else {}
+                        record_sample(self.run, load.name, role, number, observed | rate)
+                        rates[role] = max(rates.get(role, 0), observed.get("acked_per_s", 0))
         return rates
 
     def _compare_or_note(self, load: Load) -> None:
@@ -160,13 +160,13 @@ class Rounds:
 
     def _warm_until_quiet(self, load: Load) -> None:
         for side in self._sides if load.patience else ():
-            self._wait_for_compilers(side, load)
+            self._wait_for_compilers(_Variant(side), load)
 
-    def _wait_for_compilers(self, side: Side, load: Load) -> None:
+    def _wait_for_compilers(self, variant: _Variant, load: Load) -> None:
         """Applies the load until the JIT compilers are quiet. The report shows if they were not."""
         with (
-            self.progress.step(f"{load.name}: {side.cluster.name} warmed up") as update,
-            side.under(load, recorded=False) as loaded,
+            self.progress.step(f"{load.name}: {variant.side.cluster.name} warmed up") as update,
+            variant.side.under(load, variant.settings, recorded=False) as loaded,
             loaded.sending(),
         ):
             deadline, quiet = time.monotonic() + load.patience * self.plan.warmup, 0
@@ -204,7 +204,7 @@ class Rounds:
     def _with_idle_cores(self, load: Load) -> Load:
         """The load at the highest of its rate and its halves at which Rackspan leaves half a core idle."""
         assert load.produce is not None
-        self._wait_for_compilers(self.ours, load)
+        self._wait_for_compilers(_Variant(self.ours), load)
         rate = load.produce.rate
         for _ in range(0 if self.plan.is_smoke_test else _MOST_HALVINGS):
             with self.progress.step(f"{load.name}: idle cores at {rate:,.0f} records/s"):

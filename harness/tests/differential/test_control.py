@@ -123,6 +123,7 @@ def test_a_campaign_plays_the_control_first_and_repeats_on_fresh_clusters(
     done = campaign.run_campaign(tmp_path, tmp_path, ours, theirs, DRAWS, Progress(), stored)
 
     assert clusters.started == ([] if stored else ["theirs-2", "theirs"]) + ["ours", "theirs"] * 3
+    assert [number for _, number in clusters.met] == [0, 1, 2, 0, 2, 3, 4, 0, 4, 5], "new clusters warm up first"
     assert [outcome.verdict for outcome in done.outcomes] == [OK, WORSE, OK, OK, OK]
     assert "Repeated on fresh clusters: 2, 4." in done.summary()
     require_own(tmp_path, SIGNATURES)
