@@ -8,7 +8,7 @@ import shlex
 import sys
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 
 from harness.cluster.disk_image import obstacle
@@ -323,10 +323,14 @@ def _by_default(file: str) -> list[str]:
 
 def beside_the_plan(name: str) -> list[str]:
     """The files of system tests outside the plan: in RACK_FOLDERS for RACK_TESTS, otherwise in all other folders."""
-    root = project_root()
-    planned = chosen_tests([PLAN])
-    files = sorted(p.relative_to(root) for p in (root / "system_tests").rglob("*_test.py") if p not in planned)
+    files = _unplanned_files(project_root())
     return [str(file) for file in files if (file.parts[1] in RACK_FOLDERS) == (name == RACK_TESTS)]
+
+
+@cache
+def _unplanned_files(root: Path) -> Sequence[Path]:
+    planned = chosen_tests([PLAN])
+    return sorted(p.relative_to(root) for p in (root / "system_tests").rglob("*_test.py") if p not in planned)
 
 
 def plan_stages(folder: Path) -> list[Stage]:
