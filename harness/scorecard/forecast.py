@@ -7,9 +7,9 @@ from harness.benchmark.campaign import Scorecard, Section
 # Seconds for starts and searches, the number of warm-ups, and for each round the fixed seconds and the blocks.
 _SECTIONS: dict[Section, tuple[float, float, float, float]] = {
     "no-delay": (40, 16, 2, 6),
-    "ordinary": (310, 11, 16, 24),
+    "ordinary": (310, 17, 16, 26),
     "curves": (280, 1.3, 0, 0),
-    "transactions": (380, 13, 20, 38),
+    "transactions": (380, 16, 20, 40),
     "failover": (300, 0, 113, 0),
 }
 
