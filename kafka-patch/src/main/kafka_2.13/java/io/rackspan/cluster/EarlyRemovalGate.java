@@ -213,7 +213,7 @@ public final class EarlyRemovalGate {
             follower.pace.stalled(nowMs); // Otherwise a follower whose every fetch takes too long would never return
         }
         if (isMember && lag.isAwaited() && !lag.isReplicatedElsewhere()
-                && isReplicated(lag.awaited(), other -> isMember(other.id) || other.phase() == Phase.REMOVED)) {
+                && isReplicated(lag.awaited(), this::isMemberOrRemoved)) {
             lag.markReplicatedElsewhere(nowMs);
         }
         if (isMember && lag.isStalled(nowMs)) {
@@ -371,6 +371,10 @@ public final class EarlyRemovalGate {
 
     private boolean isMember(int id) {
         return partition.state().isr().contains(id);
+    }
+
+    private boolean isMemberOrRemoved(WatchedFollower follower) {
+        return isMember(follower.id) || follower.phase() == Phase.REMOVED;
     }
 
     private boolean isActive(int id) {
