@@ -11,7 +11,7 @@ from harness.common.errors import RackspanError
 from harness.common.own_files import require_own
 from harness.common.progress import Progress
 from harness.differential.draws import WARM_UP, Draw
-from harness.differential.margins import controlled
+from harness.differential.margins import compare, controlled
 from harness.differential.measures import measure
 from harness.differential.results import OK, SIGNATURES, Attempt, Campaign, Control, Outcome, Played
 from harness.differential.sides import Side, play_on_all, running_side
@@ -100,20 +100,21 @@ class _Pair:
         self._sides: list[Side] = []
 
     def play(self, draw: Draw, label: str) -> Attempt:
-        if not self._sides:
-            self._start()
+        """If new clusters fail in their warm-up, that is the result."""
+        if not self._sides and not (warm_up := self._start()).is_complete:
+            return warm_up
         with self._progress.step(f"{label}: {draw}"):
-            results = play_on_all([side.pipe for side in self._sides], draw)
-            return Attempt(*(_evaluate(self._checker, draw, result) for result in results))
+            return Attempt(*self._play(draw))
 
-    def _start(self) -> None:
+    def _start(self) -> Attempt:
         for spec in self._specs:
             self._sides.append(self._clusters.enter_context(running_side(spec, self._runs, self._progress)))
         with self._progress.step("both clusters warmed up"):
-            results = play_on_all([side.pipe for side in self._sides], WARM_UP)
-        for spec, result in zip(self._specs, results, strict=True):
-            if isinstance(result, str):  # the next draw gives the verdict
-                self._progress.note(f"the warm-up of {spec.name} failed: {result}")
+            return Attempt(*map(_judge_warm_up, self._play(WARM_UP)))
+
+    def _play(self, draw: Draw) -> list[Played]:
+        results = play_on_all([side.pipe for side in self._sides], draw)
+        return [_evaluate(self._checker, draw, result) for result in results]
 
     def keep_logs(self, draw: Draw) -> None:
         """Copies the nodes' logs into the draw's last run folders, because they are removed with the clusters."""
@@ -149,6 +150,12 @@ def _evaluate(checker: CheckerProcess, draw: Draw, result: Path | str) -> Played
     verdict = checker.verdict(result)
     unchecked = verdict["unread"][:5] if verdict["totals"]["acknowledged"] else ["no record was acknowledged"]
     return Played(result.name, measure(result, draw, verdict), unchecked=tuple(unchecked))
+
+
+def _judge_warm_up(played: Played) -> Played:
+    """Keeps only failures, loss and anomalies, which need no comparison with the other side."""
+    problem = played.failure or "; ".join(map(str, compare(WARM_UP, played.figures, {})))
+    return Played(played.run, failure=problem and f"the warm-up failed: {problem}")
 
 
 def build_of(spec: ClusterSpec) -> str:

@@ -15,7 +15,7 @@ from harness.common.errors import Exit, RackspanError
 from harness.common.own_files import require_own
 from harness.common.progress import Progress
 from harness.differential import campaign
-from harness.differential.draws import Draw
+from harness.differential.draws import WARM_UP, Draw
 from harness.differential.margins import CONTROL_DRAWS, LIGHTER, compare
 from harness.differential.results import OK, SIGNATURES, WORSE, Attempt, Campaign, Control, Played
 from harness.spec.cluster_spec import ClusterSpec, parse
@@ -23,6 +23,7 @@ from harness.spec.cluster_spec import ClusterSpec, parse
 LATENCY = "main producer median s"
 PLAIN = Draw(1, 1, "java", "steady", 100_000, 1, (20, 20), "leader", (), ())
 DRAWS = [replace(PLAIN, number=number) for number in range(1, CONTROL_DRAWS + 1)]
+SPECS = [parse({"name": name, "racks": "a:1"}) for name in ("ours", "theirs")]
 
 
 def control_of(figure: str, one: float, other: float) -> Control:
@@ -93,6 +94,7 @@ class Clusters:
     def __init__(self) -> None:
         self.started: list[str] = []
         self.met: list[tuple[int, int]] = []
+        self.warm_up = Played("run")
 
     @contextmanager
     def running_side(self, spec: ClusterSpec, *_: object) -> Iterator[SimpleNamespace]:
@@ -105,22 +107,39 @@ class Clusters:
             is_new = (pipes[0], draw.number) not in self.met
             is_slow = (draw.number == 2 and is_new) or (draw.number == 4 and all(n != 4 for _, n in self.met))
             self.met.append((pipes[0], draw.number))
-        return [Played("run", {LATENCY: 0.15 if is_slow else 0.1}), Played("run", {LATENCY: 0.1})]
+        ours = self.warm_up if draw == WARM_UP else Played("run", {LATENCY: 0.15 if is_slow else 0.1})
+        return [ours, Played("run", {LATENCY: 0.1})]
 
 
-@pytest.mark.parametrize("stored", [None, control_of(LATENCY, 0.1, 0.1)], ids=["played", "stored"])
-def test_a_campaign_plays_the_control_first_and_repeats_on_fresh_clusters(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stored: Control | None
-) -> None:
+@pytest.fixture
+def clusters(monkeypatch):
     clusters = Clusters()
     monkeypatch.setattr(campaign, "running_side", clusters.running_side)
     monkeypatch.setattr(campaign, "play_on_all", clusters.play_on_all)
     monkeypatch.setattr(campaign, "_evaluate", lambda _checker, _draw, played: played)
     monkeypatch.setattr(campaign, "CheckerProcess", nullcontext)
     monkeypatch.setattr(campaign, "build_of", lambda spec: spec.name)
-    ours, theirs = (parse({"name": name, "racks": "a:1"}) for name in ("ours", "theirs"))
+    return clusters
 
-    done = campaign.run_campaign(tmp_path, tmp_path, ours, theirs, DRAWS, Progress(), stored)
+
+@pytest.mark.parametrize(
+    ("warm_up", "verdict", "detail"),
+    [
+        (Played("run", {"lost records": 3}), WORSE, "warm-up failed: lost records: 3"),
+        (Played(failure="a1 exited"), WORSE, "warm-up failed: a1 exited"),
+        (Played("run", {LATENCY: 9}), OK, ""),
+    ],
+)
+def test_a_warm_up_may_be_slow_but_must_lose_nothing(tmp_path, clusters, warm_up, verdict, detail):
+    clusters.warm_up = warm_up
+    (outcome,) = campaign.run_campaign(tmp_path, tmp_path, *SPECS, [PLAIN], Progress()).outcomes
+    assert outcome.verdict == verdict
+    assert detail in "".join(outcome.details())
+
+
+@pytest.mark.parametrize("stored", [None, control_of(LATENCY, 0.1, 0.1)], ids=["played", "stored"])
+def test_a_campaign_plays_the_control_first_and_repeats_on_fresh_clusters(tmp_path, clusters, stored):
+    done = campaign.run_campaign(tmp_path, tmp_path, *SPECS, DRAWS, Progress(), stored)
 
     assert clusters.started == ([] if stored else ["theirs-2", "theirs"]) + ["ours", "theirs"] * 3
     assert [number for _, number in clusters.met] == [0, 1, 2, 0, 2, 3, 4, 0, 4, 5], "new clusters warm up first"
