@@ -89,6 +89,44 @@ final class StreamProtocolTest {
     }
 
     @Test
+    void aBatchThatExceedsTheRestOfTheFetchSizeWaitsAndLetsOtherPartitionsPass() {
+        StreamPair pair = started(2, 3 * BATCH_BYTES - 1, LARGE);
+        MemoryLogs.Log log = pair.logs.partitions.get(0);
+        appendAndRespond(pair, 2);
+        pair.append(0);
+        assertFalse(pair.respond(false));
+
+        int reads = log.reads;
+        pair.append(1);
+        assertTrue(pair.respond(false));
+        assertEquals(reads, log.reads);
+
+        pair.deliver(true);
+        pair.request();
+        pair.receive(false);
+        assertTrue(pair.respond(false));
+        assertEquals(3 * BATCH_BYTES, log.sentBytes);
+    }
+
+    @Test
+    void aBatchThatExceedsTheWholeFetchSizeIsSentAlone() {
+        StreamPair pair = started(1, BATCH_BYTES - 1, LARGE);
+        appendAndRespond(pair, 1);
+        pair.append(0);
+        assertFalse(pair.respond(false));
+        pair.roundTrip();
+        assertEquals(2, pair.copies.get(0).end);
+    }
+
+    @Test
+    void noPartOfABatchIsSent() {
+        StreamPair pair = started(1, 2 * BATCH_BYTES - 1, LARGE);
+        pair.append(0);
+        appendAndRespond(pair, 1);
+        assertEquals(BATCH_BYTES, pair.logs.partitions.get(0).sentBytes);
+    }
+
+    @Test
     void partitionsTakeTurnsWhenTheResponseSizeIsTheLimit() {
         StreamPair pair = started(3, LARGE, BATCH_BYTES);
         for (int i = 0; i < 30; i++) {

@@ -37,6 +37,14 @@ record Batches(int bytes, long endOffset) {
         return new Batches(bytes, endOffset);
     }
 
+    /** Removes the part of a batch that follows these. It would occupy the link, and then be sent again. */
+    void trim(FetchResponseData.PartitionData data) {
+        var records = FetchResponse.recordsOrFail(data);
+        if (bytes > 0 && bytes < records.sizeInBytes()) {
+            data.setRecords(records.slice(0, bytes));
+        }
+    }
+
     /**
      * Returns the position of a complete batch near the end of the records that were read, or 0. It uses the offset
      * index, because walking through a file takes one system call for each batch.

@@ -215,7 +215,12 @@ final class LeaderStream {
     private void send(SentPartition partition, long offset, LeaderLogs.Result result, boolean offsets,
                       Map<TopicIdPartition, FetchResponseData.PartitionData> response) {
         Batches batches = Batches.of(result.data(), offset, result.lateBatch());
+        if (partition.holdsBack(batches)) {
+            behind.add(partition);
+            return;
+        }
         if (batches.bytes() > 0 || offsets && partition.hasNewOffsets(result.data())) {
+            batches.trim(result.data());
             partition.send(result, batches);
             bytesInFlight += batches.bytes();
             logs.sent(partition.id(), FetchResponse.recordsSize(result.data()));

@@ -25,6 +25,7 @@ final class SentPartition {
     private FetchRequest.PartitionData reported;
     private long sentEnd;
     private int bytesInFlight;
+    private int heldBytes;
     private long highWatermark = -1;
     private long logStartOffset = -1;
 
@@ -77,9 +78,19 @@ final class SentPartition {
         return caughtUpMs;
     }
 
-    /** True while the bytes in flight are below the follower's limit for one fetch of the partition. */
+    /** True if the next batch may fit the follower's limit for one fetch of the partition. One alone always does. */
     boolean hasRoom() {
-        return bytesInFlight == 0 || bytesInFlight < reported.maxBytes;
+        return hasRoomFor(Math.max(1, heldBytes));
+    }
+
+    /** True if what was read has to wait for room. Kafka reads one batch even if that exceeds the limit. */
+    boolean holdsBack(Batches batches) {
+        heldBytes = hasRoomFor(batches.bytes()) ? 0 : batches.bytes();
+        return heldBytes > 0;
+    }
+
+    private boolean hasRoomFor(int bytes) {
+        return bytesInFlight == 0 || bytes <= reported.maxBytes - bytesInFlight;
     }
 
     /** The read that continues the partition. Within a leader epoch the log cannot diverge from what was sent. */
