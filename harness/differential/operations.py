@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import closing
 
+from confluent_kafka import KafkaException, Producer
 from kafka import KafkaAdminClient
 from kafka.admin import ACL, ACLOperation, ACLPermissionType, ResourcePattern, ResourceType
 from kafka.protocol.admin.client_quotas import AlterClientQuotasRequest
@@ -17,7 +18,7 @@ from harness.common.wait import pause, wait_for
 from harness.differential import draws
 from harness.differential.brokers import log_bytes
 from harness.differential.draws import Draw
-from harness.differential.rdkafka import Writer
+from harness.differential.rdkafka import DRAIN_SECONDS, Writer
 from harness.differential.workload import BACKLOG_BYTES, MAIN, TENANT, USER, rdkafka_settings, replicas_of
 from harness.faults.network import bandwidth_limited, cut
 from harness.faults.process import nodes_down
@@ -38,6 +39,7 @@ _BANDWIDTH, _NARROW = "80mbit", "8mbit"
 _THROTTLE_BYTES = 20_000
 _QUOTA_BYTES = 300_000
 _QUOTA_BURST_SECONDS = 11  # quota.window.num
+_TRANSACTION_LOG = "__transaction_state"
 _ROLES = ("leader", "follower")
 
 
@@ -51,6 +53,22 @@ def prepare(cluster: KafkaCluster) -> None:
     for broker in cluster.plan.brokers:
         for role in _ROLES:
             Topics(cluster.bootstrap).set_broker(broker.id, f"{role}.replication.throttled.rate", _THROTTLE_BYTES)
+
+
+def place_coordinators(cluster: KafkaCluster) -> None:
+    """Kafka places the transaction log at random, which would put a coordinator's load on another broker of each side.
+
+    Raises RackspanError.
+    """
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "first", "log_level": 0})
+    try:
+        producer.init_transactions(DRAIN_SECONDS)
+    except KafkaException as e:
+        raise RackspanError("cannot create the transaction log", observed=str(e), do="read the brokers' logs") from e
+    cluster.wait_in_sync()
+    wanted = {p.partition: replicas_of(p.partition) for p in cluster.view().partitions if p.topic == _TRANSACTION_LOG}
+    _assign(cluster, _TRANSACTION_LOG, wanted)
+    lead(cluster, _TRANSACTION_LOG, list(wanted))
 
 
 def shape_links(cluster: KafkaCluster, draw: Draw) -> None:

@@ -19,7 +19,7 @@ from harness.common.errors import Exit, RackspanError
 from harness.common.progress import Progress
 from harness.common.wait import describe
 from harness.differential.draws import Draw
-from harness.differential.operations import prepare
+from harness.differential.operations import place_coordinators, prepare
 from harness.differential.play import play
 from harness.distribution.locate import find
 from harness.load.resident import resident_client
@@ -43,6 +43,7 @@ def running_side(spec: ClusterSpec, runs: Path, progress: Progress) -> Iterator[
         tempfile.TemporaryDirectory(prefix="rackspan-draws-") as scratch,
     ):
         prepare(cluster)
+        place_coordinators(cluster)
         ours, theirs = context.Pipe()
         driver = context.Process(target=_drive, args=(spec.name, runs, scratch, theirs))
         with ours:

@@ -23,7 +23,7 @@ from harness.spec.cluster_spec import ClusterSpec, parse
 LATENCY = "main producer median s"
 PLAIN = Draw(1, 1, "java", "steady", 100_000, 1, (20, 20), "leader", (), ())
 DRAWS = [replace(PLAIN, number=number) for number in range(1, CONTROL_DRAWS + 1)]
-SPECS = [parse({"name": name, "racks": "a:1"}) for name in ("ours", "theirs")]
+OURS, THEIRS = (parse({"name": name, "racks": "a:1"}) for name in ("ours", "theirs"))
 
 
 def control_of(figure: str, one: float, other: float) -> Control:
@@ -132,14 +132,14 @@ def clusters(monkeypatch):
 )
 def test_a_warm_up_may_be_slow_but_must_lose_nothing(tmp_path, clusters, warm_up, verdict, detail):
     clusters.warm_up = warm_up
-    (outcome,) = campaign.run_campaign(tmp_path, tmp_path, *SPECS, [PLAIN], Progress()).outcomes
+    (outcome,) = campaign.run_campaign(tmp_path, tmp_path, OURS, THEIRS, [PLAIN], Progress()).outcomes
     assert outcome.verdict == verdict
     assert detail in "".join(outcome.details())
 
 
 @pytest.mark.parametrize("stored", [None, control_of(LATENCY, 0.1, 0.1)], ids=["played", "stored"])
 def test_a_campaign_plays_the_control_first_and_repeats_on_fresh_clusters(tmp_path, clusters, stored):
-    done = campaign.run_campaign(tmp_path, tmp_path, *SPECS, DRAWS, Progress(), stored)
+    done = campaign.run_campaign(tmp_path, tmp_path, OURS, THEIRS, DRAWS, Progress(), stored)
 
     assert clusters.started == ([] if stored else ["theirs-2", "theirs"]) + ["ours", "theirs"] * 3
     assert [number for _, number in clusters.met] == [0, 1, 2, 0, 2, 3, 4, 0, 4, 5], "new clusters warm up first"
