@@ -10,6 +10,7 @@ from typing import Any
 
 import numpy as np
 import pyarrow.parquet as pq
+from scipy.stats import trim_mean
 
 from harness.differential.draws import REASSIGNMENT, Draw
 from harness.differential.rdkafka import Row
@@ -86,7 +87,8 @@ def speed(acks: Sequence[Row], quiet_polls: Sequence[Row], draw: Draw, begin: in
         "small producer median s": _median(_waits(small)),
         "quiet topic median s": _median(_waits(quiet)),
         "longest wait s": max(_waits(small + quiet), default=0),
-        "read delay s": _median(delays),
+        # A median would jump between the reads from a leader, which have no delay, and those from a follower.
+        "read delay s": float(trim_mean(delays or [0], 0.25)),
     }
     # A record is due before it is sent if it has to wait for the previous commit.
     written = (ack for ack in acks if ack["producer"] == TRANSACTIONAL and ack["result"] == "OK")

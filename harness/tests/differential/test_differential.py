@@ -101,6 +101,17 @@ def test_a_record_that_waits_past_the_load_adds_latency_but_no_throughput() -> N
     assert (figures["MB/s"], figures["longest wait s"], figures["read delay s"]) == (0.01, 21, 3)
 
 
+def read_delay(delays):
+    ack = {"producer": "quiet", "result": "OK", "sent_ns": 0, "done_ns": S}
+    polls = [{"seq": seq, "read_ns": (1 + delay) * S} for seq, delay in enumerate(delays)]
+    return measures.speed([ack | {"seq": poll["seq"]} for poll in polls], polls, PLAIN, 0, 9 * S)["read delay s"]
+
+
+def test_the_read_delay_shows_slow_followers_although_leaders_serve_half_of_the_reads():
+    assert read_delay([0] * 21 + [0.3] * 19) > 3 * read_delay([0] * 19 + [0.06] * 21) > 0
+    assert read_delay([0] * 39 + [5]) == read_delay([]) == 0
+
+
 @pytest.mark.parametrize(
     ("figure", "operations", "baseline", "passes", "fails"),
     [
