@@ -98,10 +98,11 @@ class _Pair:
         self._specs, self._runs, self._checker, self._progress = specs, runs, checker, progress
         self._clusters = ExitStack()
         self._sides: list[Side] = []
+        self._last_draw = WARM_UP
 
     def play(self, draw: Draw, label: str) -> Attempt:
-        """If new clusters fail in their warm-up, that is the result."""
-        if not self._sides and not (warm_up := self._start()).is_complete:
+        """If new clusters have a problem in their warm-up, that is the result."""
+        if not self._sides and (warm_up := self._start()).problems():
             return warm_up
         with self._progress.step(f"{label}: {draw}"):
             return Attempt(*self._play(draw))
@@ -113,13 +114,14 @@ class _Pair:
             return Attempt(*map(_judge_warm_up, self._play(WARM_UP)))
 
     def _play(self, draw: Draw) -> list[Played]:
+        self._last_draw = draw
         results = play_on_all([side.pipe for side in self._sides], draw)
         return [_evaluate(self._checker, draw, result) for result in results]
 
-    def keep_logs(self, draw: Draw) -> None:
-        """Copies the nodes' logs into the draw's last run folders, because they are removed with the clusters."""
+    def keep_logs(self) -> None:
+        """Copies the nodes' logs into the latest run folders, because they are removed with the clusters."""
         for side in self._sides:
-            for run in sorted(self._runs.glob(f"*-draw-{draw.number}-{side.cluster.name}"))[-1:]:
+            for run in sorted(self._runs.glob(f"*-draw-{self._last_draw.number}-{side.cluster.name}"))[-1:]:
                 for node in side.cluster.select("all"):
                     with suppress(RackspanError):  # the verdict matters more
                         node.host.fetch(node.logs_dir, str(run / "logs" / node.name))
@@ -138,7 +140,7 @@ def _decide(campaign: Campaign, pair: _Pair, draw: Draw, out: Path) -> None:
         outcome.attempts.append(attempt)
         campaign.write(out)
         if outcome.verdict != OK:
-            pair.keep_logs(draw)
+            pair.keep_logs()
         # Brokers adapt to what they have seen, so a repeat on the same ones would hide what they did the first time.
         if outcome.needs_repeat or not attempt.is_complete:
             pair.close()
@@ -153,9 +155,10 @@ def _evaluate(checker: CheckerProcess, draw: Draw, result: Path | str) -> Played
 
 
 def _judge_warm_up(played: Played) -> Played:
-    """Keeps only failures, loss and anomalies, which need no comparison with the other side."""
+    """Keeps only what needs no comparison with the other side: failures, loss, anomalies and unchecked data."""
     problem = played.failure or "; ".join(map(str, compare(WARM_UP, played.figures, {})))
-    return Played(played.run, failure=problem and f"the warm-up failed: {problem}")
+    unchecked = tuple(f"in the warm-up, {text}" for text in played.unchecked)
+    return Played(played.run, failure=problem and f"the warm-up failed: {problem}", unchecked=unchecked)
 
 
 def build_of(spec: ClusterSpec) -> str:

@@ -17,7 +17,7 @@ from harness.common.progress import Progress
 from harness.differential import campaign
 from harness.differential.draws import WARM_UP, Draw
 from harness.differential.margins import CONTROL_DRAWS, LIGHTER, compare
-from harness.differential.results import OK, SIGNATURES, WORSE, Attempt, Campaign, Control, Played
+from harness.differential.results import OK, SIGNATURES, UNKNOWN, WORSE, Attempt, Campaign, Control, Played
 from harness.spec.cluster_spec import ClusterSpec, parse
 
 LATENCY = "main producer median s"
@@ -94,12 +94,16 @@ class Clusters:
     def __init__(self) -> None:
         self.started: list[str] = []
         self.met: list[tuple[int, int]] = []
+        self.kept_logs: list[str] = []
         self.warm_up = Played("run")
 
     @contextmanager
     def running_side(self, spec: ClusterSpec, *_: object) -> Iterator[SimpleNamespace]:
         self.started.append(spec.name)
-        yield SimpleNamespace(cluster=SimpleNamespace(name=spec.name), pipe=len(self.started) - 1)
+        host = SimpleNamespace(fetch=lambda _source, target: self.kept_logs.append(target))
+        nodes = [SimpleNamespace(name="a1", logs_dir="logs", host=host)]
+        cluster = SimpleNamespace(name=spec.name, select=lambda _: nodes)
+        yield SimpleNamespace(cluster=cluster, pipe=len(self.started) - 1)
 
     def play_on_all(self, pipes: Sequence[int], draw: Draw) -> list[Played]:
         is_slow = False
@@ -127,6 +131,7 @@ def clusters(monkeypatch):
     [
         (Played("run", {"lost records": 3}), WORSE, "warm-up failed: lost records: 3"),
         (Played(failure="a1 exited"), WORSE, "warm-up failed: a1 exited"),
+        (Played("run", unchecked=("no log of a1",)), UNKNOWN, "in the warm-up, no log of a1"),
         (Played("run", {LATENCY: 9}), OK, ""),
     ],
 )
@@ -135,6 +140,14 @@ def test_a_warm_up_may_be_slow_but_must_lose_nothing(tmp_path, clusters, warm_up
     (outcome,) = campaign.run_campaign(tmp_path, tmp_path, OURS, THEIRS, [PLAIN], Progress()).outcomes
     assert outcome.verdict == verdict
     assert detail in "".join(outcome.details())
+
+
+def test_the_logs_of_a_failed_warm_up_are_kept_in_its_own_run_folder(tmp_path, clusters):
+    clusters.warm_up = Played(failure="a1 exited")
+    for run in ("1-draw-0-ours", "2-draw-1-ours", "3-draw-0-ours"):
+        (tmp_path / run).mkdir()
+    campaign.run_campaign(tmp_path, tmp_path, OURS, THEIRS, [PLAIN], Progress())
+    assert clusters.kept_logs == [str(tmp_path / "3-draw-0-ours/logs/a1")]
 
 
 @pytest.mark.parametrize("stored", [None, control_of(LATENCY, 0.1, 0.1)], ids=["played", "stored"])
