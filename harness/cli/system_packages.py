@@ -22,6 +22,7 @@ from harness.network.namespaces import was_restarted
 _SYSTEMD = Path("/run/systemd/system")
 _POLICY = Path("/usr/sbin/policy-rc.d")  # asked by Debian's packages before they start a service
 _LOG_LINES = 20
+_WAIT_FOR_LOCK = "-oDPkg::Lock::Timeout=300"  # seconds; a new machine often installs its updates meanwhile
 _DEBIAN = "Debian, Ubuntu: sudo apt-get install"
 
 
@@ -119,7 +120,7 @@ def _apt(packages: Sequence[str], progress: Progress) -> None:
     """Installs packages; what apt-get prints is shown only when it fails."""
     names = " ".join(packages)
     with progress.step(f"system packages: {names}"):
-        for arguments in (["update"], ["install", "-y", "--no-install-recommends", *packages]):
+        for arguments in (["update"], ["install", "-y", "--no-install-recommends", _WAIT_FOR_LOCK, *packages]):
             done = subprocess.run(
                 ["apt-get", *arguments],
                 stdin=subprocess.DEVNULL,

@@ -20,7 +20,7 @@ APT = """#!/bin/bash
 echo "$*" >> "$APT_RECORD"
 if [ "$1" = install ]; then
   [ ! -e "$APT_RECORD.refuses" ] || { echo "E: Unable to locate package"; exit 100; }
-  for package in "${@:4}"; do printf '#!/bin/sh\\n' > "${0%/*}/$package"; /bin/chmod 755 "${0%/*}/$package"; done
+  for package in "${@:5}"; do printf '#!/bin/sh\\n' > "${0%/*}/$package"; /bin/chmod 755 "${0%/*}/$package"; done
 fi
 """
 
@@ -50,7 +50,10 @@ def need(*programs: str, without: str = "", service: bool = False) -> Need:
 def test_what_is_missing_is_installed_at_once_and_only_once(apt: Path) -> None:
     for _ in range(2):
         install([need("tool-a"), need("tool-b")], Progress())
-    assert apt.read_text().splitlines() == ["update", "install -y --no-install-recommends tool-a tool-b"]
+    assert apt.read_text().splitlines() == [
+        "update",
+        "install -y --no-install-recommends -oDPkg::Lock::Timeout=300 tool-a tool-b",
+    ]
 
 
 def test_an_ordinary_user_reads_what_to_install(apt: Path, monkeypatch: pytest.MonkeyPatch) -> None:
