@@ -180,6 +180,19 @@ final class EarlyRemovalTest extends StalledFollowerTest {
         assertEquals(Errors.NONE, error(response));
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {1_000, LONG_MS})
+    void limitStartsAgainWhenTheFirstLinkReturns(long cutMs) {
+        lead(TWO_RACKS, 1, 2, 3);
+        broker.produce(-1);
+        pass(ROUND_MS, 2);
+        pass(cutMs);
+        pass(STALL_MS - ROUND_MS, 2);
+        assertEquals(List.of(), proposed());
+        pass(ROUND_MS, 2);
+        assertEquals(List.of(1, 2), proposed());
+    }
+
     @Test
     void nextFetchOfAnIdleFollowerAllowsTheRemoval() {
         lead(TWO_RACKS, 1, 2, 3);

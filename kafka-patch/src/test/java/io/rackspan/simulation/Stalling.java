@@ -9,6 +9,8 @@ final class Stalling {
 
     /** Enough for the longest usual delay of a follower, the threshold and two requests to the controller. */
     private static final int LIMIT_ROUNDS = 56;
+    /** More than the threshold, but too few for the leader to miss the fetches of an idle follower. */
+    private static final int BRIEF_ROUNDS = 14;
     private static final int NOBODY = -1;
 
     private final World world;
@@ -45,7 +47,8 @@ final class Stalling {
         if (first == NOBODY) {
             return;
         }
-        stalling.checkSlowLeader(first);
+        stalling.checkSlowLeader(first, BRIEF_ROUNDS);
+        stalling.checkSlowLeader(first, LIMIT_ROUNDS);
         stalling.checkPausedLeader(first);
         stalling.writeWithout(first);
         stalling.checkReturn(first);
@@ -80,11 +83,11 @@ final class Stalling {
             .findFirst().orElse(NOBODY);
     }
 
-    /** The leader serves no fetch for a long time, and then one follower's a little after the others'. */
-    private void checkSlowLeader(int last) {
+    /** The leader serves no fetch for some rounds, and then one follower's a little after the others'. */
+    private void checkSlowLeader(int last, int rounds) {
         catchUp();
         leader.writes.produce(world.nextRecord(), Writes.ALL);
-        for (int round = 0; round < LIMIT_ROUNDS; round++) {
+        for (int round = 0; round < rounds; round++) {
             WatchRounds.run(world);
         }
         checkStays(last, () -> WatchRounds.run(world), "slow");

@@ -240,9 +240,10 @@ public final class EarlyRemovalGate {
     private boolean mayRemove(WatchedFollower follower) {
         int id = follower.id;
         long awaited = follower.lag.awaited();
+        long nowMs = watch.clockMs();
         return isMember(id) && end(id) < awaited && follower.mayBeProposed() && isInForce() && !gates.elr().holds()
             && watch.settings().isEnabled() && !host.isAdding.test(id) && id != gates.electable().successor()
-            && isReplicated(awaited, other -> isMember(other.id) && other.pace.hasOutlasted(follower.pace));
+            && isReplicated(awaited, other -> isMember(other.id) && other.pace.hasOutlasted(follower.pace, nowMs));
     }
 
     /** Call it when the partition's state has the pending shrink, before the write lock is released. */

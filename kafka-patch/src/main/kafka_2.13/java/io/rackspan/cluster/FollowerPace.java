@@ -43,6 +43,8 @@ final class FollowerPace {
     private long stalledAtMs = NOT_STALLED;
     private long calmSinceRealMs;
     private long suspectedAtMs;
+    /** The last round in which even a fetch that waits for records should have been followed by another. */
+    private long absentAtMs = Long.MIN_VALUE;
     private volatile boolean isNarrow = false;
     private volatile long narrowUntilRealMs = Long.MIN_VALUE;
     private volatile long advancedAtMs;
@@ -70,8 +72,11 @@ final class FollowerPace {
     }
 
     /** Counts the slowest sample of the round, so that the number of partitions does not matter. */
-    void endRound(long realMs) {
+    void endRound(long nowMs, long realMs) {
         countStalls(realMs);
+        if (nowMs - fetchedAtMs > settings.get().fetchWaitMs() + limitMs()) {
+            absentAtMs = nowMs;
+        }
         isNarrow = realMs < narrowUntilRealMs;
         if (slowestSampleMs != NO_SAMPLE) {
             usualDelayMs += (isMeasured ? SAMPLE_WEIGHT : 1) * (slowestSampleMs - usualDelayMs);
@@ -145,9 +150,13 @@ final class FollowerPace {
         }
     }
 
-    /** True if this broker has fetched any partition since just before the other one was suspected. */
-    boolean hasOutlasted(FollowerPace stalled) {
-        return fetchedAtMs >= stalled.suspectedAtMs - StallWatch.LONGEST_ROUND_MS;
+    /**
+     * True if this broker has fetched any partition since just before the other one was suspected. If both were absent,
+     * the other one's limit starts again when this one returns.
+     */
+    boolean hasOutlasted(FollowerPace stalled, long nowMs) {
+        return fetchedAtMs >= stalled.suspectedAtMs - StallWatch.LONGEST_ROUND_MS
+            && absentAtMs < nowMs - stalled.limitMs();
     }
 
     /**

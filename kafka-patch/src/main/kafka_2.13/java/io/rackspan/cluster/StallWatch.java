@@ -48,8 +48,9 @@ public final class StallWatch {
      * @param thresholdMs the value of replica.early.removal.lag.ms
      * @param startupMs   the time that a follower may need for its first fetch of a leader epoch
      * @param maxLagMs    the value of replica.lag.time.max.ms
+     * @param fetchWaitMs the value of replica.fetch.wait.max.ms
      */
-    public record Settings(boolean isEnabled, long thresholdMs, long startupMs, long maxLagMs) {
+    public record Settings(boolean isEnabled, long thresholdMs, long startupMs, long maxLagMs, long fetchWaitMs) {
 
         /** A follower that learns of an epoch before its leader backs off, and then waits for its previous fetch. */
         static Settings of(AbstractConfig config) {
@@ -57,7 +58,7 @@ public final class StallWatch {
             long waitMs = config.getInt("replica.fetch.wait.max.ms");
             return new Settings(config.getBoolean(EarlyRemovalConfigs.EARLY_REMOVAL_ENABLE),
                 config.getInt(EarlyRemovalConfigs.EARLY_REMOVAL_LAG_MS), 2 * (backoffMs + waitMs),
-                config.getLong("replica.lag.time.max.ms"));
+                config.getLong("replica.lag.time.max.ms"), waitMs);
         }
     }
 
@@ -176,7 +177,7 @@ public final class StallWatch {
                 LOG.warn("Failed to check a partition for stalled followers", e);
             }
         }
-        paces.values().forEach(pace -> pace.endRound(time.hiResClockMs()));
+        paces.values().forEach(pace -> pace.endRound(clockMs, time.hiResClockMs()));
         if (endRound()) {
             schedule();
         }
