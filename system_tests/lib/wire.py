@@ -12,9 +12,11 @@ from kafka.record.default_records import DefaultRecordBatchBuilder
 
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.security import password, trust_file
+from harness.common.wait import Pending, wait_for
 
 MIN_REPLICAS_TAG, MIN_RACKS_TAG = 10000, 10001
 _PRODUCE, _METADATA, _SASL_HANDSHAKE, _WRITE_TXN_MARKERS, _SASL_AUTHENTICATE = 0, 3, 17, 27, 36
+_INIT_PRODUCER_ID = 22
 _CORRELATION = 7
 _SECONDS = 30
 _NOWHERE = b"nowhere"
@@ -58,6 +60,19 @@ def produce_nowhere(bootstrap: str, version: int, tags: bytes) -> int | None:
             return None
     assert (r.varint(), r.text(), r.varint(), r.number("i")) == (2, _NOWHERE, 2, 0), "another partition"
     return r.number("h")
+
+
+def new_producer_id(endpoint: str) -> int:
+    """The id that this broker gives to an idempotent producer, once it has a block of ids. Raises WaitTimeout."""
+    address, _, port = endpoint.partition(":")
+
+    def ask() -> tuple[int] | Pending:
+        with socket.create_connection((address, int(port)), _SECONDS) as s:
+            answer = _ask(s, _INIT_PRODUCER_ID, 1, struct.pack(">hi", -1, 0))
+        _throttle, error, producer_id, _epoch = struct.unpack(">ihqh", answer)
+        return Pending(f"error {error}") if error else (producer_id,)  # a tuple, because 0 is an id
+
+    return wait_for(f"a producer id from {endpoint}", ask, _SECONDS)[0]
 
 
 def produce_sequence(endpoint: str, topic: str, producer_id: int, sequence: int) -> tuple[int, int]:

@@ -16,7 +16,7 @@ from harness.recording.segment_files import segments
 from harness.recording.segments import parse
 from system_tests.disks.replace_test import format_new_disk
 from system_tests.disks.verify_test import verify
-from system_tests.lib import acks, backups, expect, outages
+from system_tests.lib import acks, backups, expect, outages, wire
 from system_tests.lib.base import RackTest
 from system_tests.lib.failed_starts import EXITS, LOST_METADATA, start_fails
 from system_tests.lib.outages import SECONDS, TWO_SITES
@@ -60,6 +60,7 @@ class LostMetadata(RackTest):
                 reassign(kafka.kafka, "old", {0: replicas})
                 lead(kafka.kafka, "old", [0])
             sent = self._write(kafka, "old", "old")  # In leader epochs that the controller forgets
+            forgotten_ids = _new_producer_ids(kafka)
             _restore_controller(kafka)
             for node in kafka.kafka.select("brokers"):
                 advice = re.search(r"move (.+) and (.+) out of the log", start_fails(kafka, node.name, LOST_METADATA))
@@ -67,6 +68,7 @@ class LostMetadata(RackTest):
                 node.host.run(["mv", *advice.groups(), node.host.root])
             kafka.kafka.start("all")
             _raise_leader_epoch(kafka, "old-0")
+            assert min(_new_producer_ids(kafka)) > max(forgotten_ids), "producer ids are allocated again"
             self._expect_working(kafka, "old", sent)
             verify(kafka, 0)
             assert {p.topic for p in kafka.kafka.view().partitions} == {"old"}
@@ -113,6 +115,10 @@ class LostMetadata(RackTest):
         """The topic accepts writes and has kept its records."""
         kafka.kafka.wait_in_sync(SECONDS)
         expect.once_each([sent, self._write(kafka, f"{topic}-again", topic)], self.read(kafka, topic))
+
+
+def _new_producer_ids(kafka: KafkaRacks) -> list[int]:
+    return [wire.new_producer_id(endpoint) for endpoint in kafka.bootstrap.split(",")]
 
 
 def _raise_leader_epoch(kafka: KafkaRacks, partition: str) -> None:

@@ -182,18 +182,24 @@ final class RackspanLevel {
     static void requireRack(BrokerRegistrationRequestData request, FeatureControlManager features, ConfigurationControlManager configs) {
         if (Racks.isNamed(request.rack()))
             return;
-        SortedSet<String> requiring = new TreeSet<>();
-        configs.allConfigs().forEach((resource, settings) -> {
-            // A degraded topic requires its racks again when the degrade ends, which nothing can refuse
-            if (LevelSettings.needsLevel(RACKS, settings.get(RACKS)) || RackRules.declaredRacks(settings, Map.of()) > 1)
-                requiring.add(LevelSettings.words(resource));
-        });
+        SortedSet<String> requiring = requiringRacks(configs);
         if (requiring.isEmpty())
             return;
         String text = "Broker " + request.brokerId() + " has no broker.rack, but racks are required by " + LevelSettings.named(requiring) +
             ". Set broker.rack on this broker, or set " + RACKS + " to 1.";
         LOG.warn("Rejecting broker registration. {}", text);
         throw new InvalidRegistrationException(text);
+    }
+
+    /** Names the topics and the cluster default that require several racks. */
+    static SortedSet<String> requiringRacks(ConfigurationControlManager configs) {
+        SortedSet<String> requiring = new TreeSet<>();
+        configs.allConfigs().forEach((resource, settings) -> {
+            // A degraded topic requires its racks again when the degrade ends, which nothing can refuse
+            if (LevelSettings.needsLevel(RACKS, settings.get(RACKS)) || RackRules.declaredRacks(settings, Map.of()) > 1)
+                requiring.add(LevelSettings.words(resource));
+        });
+        return requiring;
     }
 
     private static ApiMessageAndVersion clusterDefault(String name, String value) {
