@@ -16,7 +16,7 @@ from harness.recording.segment_files import segments
 from harness.recording.segments import parse
 from system_tests.disks.replace_test import format_new_disk
 from system_tests.disks.verify_test import verify
-from system_tests.lib import acks, backups, expect, outages, wire
+from system_tests.lib import acks, backups, expect, outages, transactions, wire
 from system_tests.lib.base import RackTest
 from system_tests.lib.failed_starts import EXITS, LOST_METADATA, start_fails
 from system_tests.lib.outages import SECONDS, TWO_SITES
@@ -62,11 +62,7 @@ class LostMetadata(RackTest):
             sent = self._write(kafka, "old", "old")  # In leader epochs that the controller forgets
             forgotten_ids = _new_producer_ids(kafka)
             _restore_controller(kafka)
-            for node in kafka.kafka.select("brokers"):
-                advice = re.search(r"move (.+) and (.+) out of the log", start_fails(kafka, node.name, LOST_METADATA))
-                assert advice is not None
-                node.host.run(["mv", *advice.groups(), node.host.root])
-            kafka.kafka.start("all")
+            _accept_loss(kafka)
             _raise_leader_epoch(kafka, "old-0")
             assert min(_new_producer_ids(kafka)) > max(forgotten_ids), "producer ids are allocated again"
             self._expect_working(kafka, "old", sent)
@@ -75,6 +71,29 @@ class LostMetadata(RackTest):
             b1 = kafka.node("b1")
             strays = [name for name in b1.host.run(["ls", b1.data_dir]).split() if name.endswith("-stray")]
             assert sum(len(parse(data)) for name in strays for data in segments(b1, name)) == len(newer)
+
+    def test_verify_finds_lost_elections_that_no_follower_notices(self) -> None:
+        """Until the coordinator has its former epoch again, the topic would reject the markers of a known job."""
+        with self.racks(self.spec("a:1", settings=acks.CALM), _ALLOWED, shared=False) as kafka:
+            self.topics(kafka).create("old", [[1]])
+            _commit(kafka, "old")
+            backups.back_up(kafka.node("ctrl-1"), "backup")
+            for _ in range(2):
+                _restart(kafka, "a1")
+            _commit(kafka, "old")
+            transactions.expect_committed(self, kafka, "old", 2)
+            verify(kafka, 0)
+            _restore_controller(kafka)
+            _accept_loss(kafka)
+            kafka.kafka.wait_in_sync(SECONDS)
+            lost = {name.rpartition("-")[0] for name in verify(kafka, 1)["lostElections"]}
+            assert lost == {"old", "__transaction_state"}, lost
+
+            _restart(kafka, "a1")
+            kafka.kafka.wait_in_sync(SECONDS)
+            verify(kafka, 0)
+            _commit(kafka, "old")
+            transactions.expect_committed(self, kafka, "old", 3)
 
     def test_a_controller_keeps_its_log_until_the_operator_replaces_it(self) -> None:
         """A stale and an emptied controller outvote the complete one, which later takes over their history."""
@@ -117,6 +136,23 @@ class LostMetadata(RackTest):
         expect.once_each([sent, self._write(kafka, f"{topic}-again", topic)], self.read(kafka, topic))
 
 
+def _accept_loss(kafka: KafkaRacks) -> None:
+    for node in kafka.kafka.select("brokers"):
+        advice = re.search(r"move (.+) and (.+) out of the log", start_fails(kafka, node.name, LOST_METADATA))
+        assert advice is not None
+        node.host.run(["mv", *advice.groups(), node.host.root])
+    kafka.kafka.start("all")
+
+
+def _restart(kafka: KafkaRacks, broker: str) -> None:
+    kafka.kafka.stop(broker)
+    kafka.kafka.start(broker)
+
+
+def _commit(kafka: KafkaRacks, topic: str) -> None:
+    assert transactions.ended(transactions.begun(kafka, "job", topic), SECONDS) == ""
+
+
 def _new_producer_ids(kafka: KafkaRacks) -> list[int]:
     return [wire.new_producer_id(endpoint) for endpoint in kafka.bootstrap.split(",")]
 
@@ -142,8 +178,7 @@ def _raise_leader_epoch(kafka: KafkaRacks, partition: str) -> None:
         restarts += 1
         assert restarts <= _LOST_EPOCHS, "a restart did not raise the leader epoch"
         (leader,) = kafka.kafka.select(f"leader:{partition}")
-        kafka.kafka.stop(leader.name)
-        kafka.kafka.start(leader.name)
+        _restart(kafka, leader.name)
     assert restarts, "the follower rejoined although its log is in a later epoch than the metadata"
 
 

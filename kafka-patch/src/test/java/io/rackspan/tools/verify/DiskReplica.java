@@ -41,6 +41,7 @@ final class DiskReplica implements Replica {
         Map.of("segment.index.bytes", 12_000, "index.interval.bytes", 100, "delete.retention.ms", TOMBSTONE_MS);
 
     UnifiedLog log;
+    int metadataEpoch;
     int responseBytes = Integer.MAX_VALUE;
     int fetchesLeft = Integer.MAX_VALUE;
     Executable beforeFetch = () -> { };
@@ -128,6 +129,11 @@ final class DiskReplica implements Replica {
     @Override
     public long end() {
         return log.logEndOffset();
+    }
+
+    @Override
+    public boolean hasReached(int leaderEpoch) {
+        return metadataEpoch >= leaderEpoch;
     }
 
     @Override

@@ -26,6 +26,7 @@ final class Batch {
 
     final long base;
     final long next;
+    final int leaderEpoch;
     final long producerId;
     final long timestamp;
     final boolean isEmpty;
@@ -40,7 +41,6 @@ final class Batch {
     long abortedFrom;
 
     private final ByteBuffer bytes;
-    private final int leaderEpoch;
     private Map<Long, Entry> entries;
 
     /** @throws KafkaException if the bytes are not a valid batch */

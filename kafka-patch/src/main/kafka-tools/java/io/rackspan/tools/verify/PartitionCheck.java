@@ -34,6 +34,7 @@ final class PartitionCheck {
     private final Map<Integer, Long> stableOffsets = new HashMap<>();
     private final SortedMap<Integer, String> unchecked = new TreeMap<>();
     private MissingKeys keys;
+    private boolean hasLostElections;
 
     PartitionCheck(Target target, IntFunction<Replica> replicas, Shared shared) {
         this.target = target;
@@ -60,7 +61,7 @@ final class PartitionCheck {
         List<Finding> all = Stream.concat(found.stream(), keys.findings().all().stream())
             .sorted(Comparator.comparingInt(Finding::broker).thenComparingLong(Finding::from)
                 .thenComparing(Finding::kind)).toList();
-        return new Result(target, all, doubted, unchecked, keys.isSampled());
+        return new Result(target, all, doubted, unchecked, keys.isSampled(), hasLostElections);
     }
 
     private List<Finding> pass() {
@@ -83,6 +84,8 @@ final class PartitionCheck {
         doubted.addAll(new Comparison(target, readers, findings, keys, aborted, shared.time.milliseconds())
             .run(end, stableBeforeEnd));
         findings.all().forEach(finding -> doubted.add(finding.broker()));
+        // No checksum covers a batch's epoch, so one replica alone may just be damaged.
+        hasLostElections = !readers.isEmpty() && readers.stream().allMatch(ReplicaReader::isAheadOfMetadata);
         readers.stream().filter(reader -> reader.failure() != null)
             .forEach(reader -> unchecked.put(reader.broker, reader.failure()));
         keys.endPass(unchecked.keySet());

@@ -48,15 +48,27 @@ record RemoteReplica(TopicIdPartition id, Connection connection, IntConsumer onR
         return offset(ListOffsetsRequest.LATEST_TIMESTAMP);
     }
 
+    @Override
+    public boolean hasReached(int leaderEpoch) throws IOException {
+        short code = list(new ListOffsetsPartition().setTimestamp(ListOffsetsRequest.LATEST_TIMESTAMP)
+            .setCurrentLeaderEpoch(leaderEpoch)).errorCode();
+        require(code, Set.of(Errors.NONE, Errors.FENCED_LEADER_EPOCH, Errors.UNKNOWN_LEADER_EPOCH));
+        return code != Errors.UNKNOWN_LEADER_EPOCH.code();
+    }
+
     private long offset(long timestamp) throws IOException {
-        ListOffsetsTopic topic = new ListOffsetsTopic().setName(id.topic()).setPartitions(
-            List.of(new ListOffsetsPartition().setPartitionIndex(id.partition()).setTimestamp(timestamp)));
+        var partition = list(new ListOffsetsPartition().setTimestamp(timestamp));
+        require(partition.errorCode(), Set.of(Errors.NONE));
+        return partition.offset();
+    }
+
+    private ListOffsetsResponseData.ListOffsetsPartitionResponse list(ListOffsetsPartition wanted) throws IOException {
+        ListOffsetsTopic topic = new ListOffsetsTopic().setName(id.topic())
+            .setPartitions(List.of(wanted.setPartitionIndex(id.partition())));
         var response = (ListOffsetsResponseData) connection.send(ListOffsetsRequest.Builder
             .forReplica(ApiKeys.LIST_OFFSETS.latestVersion(), ListOffsetsRequest.DEBUGGING_REPLICA_ID)
             .setTargetTimes(List.of(topic)));
-        var partition = response.topics().get(0).partitions().get(0);
-        require(partition.errorCode(), Set.of(Errors.NONE));
-        return partition.offset();
+        return response.topics().get(0).partitions().get(0);
     }
 
     @Override

@@ -15,6 +15,9 @@ interface Replica {
     /** The log end offset. */
     long end() throws IOException;
 
+    /** True if the broker's metadata has the partition in this leader epoch or a later one. */
+    boolean hasReached(int leaderEpoch) throws IOException;
+
     /** The response has no error, OFFSET_OUT_OF_RANGE, or an error that the broker ran into in the log's files. */
     FetchResponseData.PartitionData fetch(long offset, int maxBytes, IsolationLevel isolation) throws IOException;
 }

@@ -30,6 +30,7 @@ final class ReplicaReader {
     private long skippedTo;
     private long damagedTo;
     private long bytes;
+    private int highestEpoch;
     private int damages;
     private boolean isFinished;
     private String failure;
@@ -81,6 +82,16 @@ final class ReplicaReader {
         return bytes;
     }
 
+    /** True if a batch that was read has a later leader epoch than the broker's metadata. */
+    boolean isAheadOfMetadata() {
+        try {
+            return failure == null && highestEpoch > 0 && !replica.hasReached(highestEpoch);
+        } catch (IOException e) {
+            failure = e.getMessage();
+            return false;
+        }
+    }
+
     /** The size of the log including the records above the high watermark, or infinity if there is no estimate. */
     double estimateFullSize() {
         try {
@@ -109,6 +120,7 @@ final class ReplicaReader {
             next = batch.next;
             minBase = next;
             bytes += batch.size();
+            highestEpoch = Math.max(highestEpoch, batch.leaderEpoch);
         }
     }
 

@@ -11,13 +11,14 @@ import java.util.SortedMap;
  * @param doubted the replicas that may be damaged, although the evidence is too weak for a finding
  * @param unchecked the reason for each replica that was not read completely
  * @param isSampled true if compaction has removed so many different records that only some of their keys were compared
+ * @param hasLostElections true if the logs have a later leader epoch than the metadata
  */
 public record Result(Target target, List<Finding> findings, Set<Integer> doubted, SortedMap<Integer, String> unchecked,
-                     boolean isSampled) {
+                     boolean isSampled, boolean hasLostElections) {
 
     /** A result without doubted replicas, as in release 4.3.1-3. */
     public Result(Target target, List<Finding> findings, SortedMap<Integer, String> unchecked, boolean isSampled) {
-        this(target, findings, Set.of(), unchecked, isSampled);
+        this(target, findings, Set.of(), unchecked, isSampled, false);
     }
 
     public boolean isComplete() {

@@ -33,7 +33,7 @@ final class VerifyReportTest {
     private static Result result(int partition, Map<Integer, String> unchecked, Finding... findings) {
         Target target = new Target(new TopicIdPartition(Uuid.ONE_UUID, partition, "orders"), 1, BROKERS,
             BROKERS, new Target.Cleanup(false, -1, -1, 0, false), 1000);
-        return new Result(target, List.of(findings), Set.of(), new TreeMap<>(unchecked), false);
+        return new Result(target, List.of(findings), Set.of(), new TreeMap<>(unchecked), false, false);
     }
 
     private static CapturedOutput print(boolean json, Result... results) throws Exception {
@@ -45,8 +45,17 @@ final class VerifyReportTest {
         assertEquals(0, print(false, result(0, Map.of())).exitCode());
         assertEquals(3, print(false, result(0, Map.of()), result(1, Map.of(1, "no response"))).exitCode());
         assertEquals(3, print(false).exitCode());
-        Result sampled = new Result(result(0, Map.of()).target(), List.of(), Set.of(), new TreeMap<>(), true);
+        Result sampled = new Result(result(0, Map.of()).target(), List.of(), Set.of(), new TreeMap<>(), true, false);
         assertEquals(3, print(false, sampled).exitCode());
+    }
+
+    @Test
+    void lostElectionsNeedRestartsOnceNoReplicaIsDamaged() throws Exception {
+        Result ahead = new Result(result(0, Map.of()).target(), List.of(), Set.of(), new TreeMap<>(), false, true);
+        assertEquals(1, print(false, ahead).exitCode());
+        print(false, ahead).assertContains("has lost elections", "Restart the leaders of orders-0");
+        assertEquals("orders-0", print(true, ahead).json().at("/lostElections/0").asText());
+        print(false, ahead, result(1, Map.of(), CORRUPT)).assertOmits("Restart the leaders");
     }
 
     @Test

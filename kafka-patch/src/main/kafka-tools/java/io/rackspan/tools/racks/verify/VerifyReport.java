@@ -34,7 +34,8 @@ record VerifyReport(List<Result> results, long bytesRead, long elapsedMs) {
             result.unchecked().forEach((broker, why) -> unchecked.add(new Unchecked(topic, partition, broker, why)));
         }
         boolean isComplete = !results.isEmpty() && results.stream().allMatch(Result::isComplete);
-        Verdict answer = Verdict.of(damages.isEmpty()).and(isComplete ? Verdict.YES : Verdict.UNKNOWN);
+        Verdict answer = Verdict.of(damages.isEmpty() && lostElections().isEmpty())
+            .and(isComplete ? Verdict.YES : Verdict.UNKNOWN);
         List<String> sampled = results.stream().filter(Result::isSampled).map(VerifyReport::name).toList();
         if (!damages.isEmpty()) {
             output.warn("damaged-leader", leaderWarning());
@@ -47,6 +48,7 @@ record VerifyReport(List<Result> results, long bytesRead, long elapsedMs) {
             document.put("findings", damages);
             document.put("unchecked", unchecked);
             document.put("sampled", sampled);
+            document.put("lostElections", lostElections());
             document.put("warnings", output.warnings());
             output.json(document);
         } else {
@@ -64,6 +66,8 @@ record VerifyReport(List<Result> results, long bytesRead, long elapsedMs) {
             "not checked on broker " + each.broker + " (" + each.reason + ")", each.topic + "-" + each.partition));
         sampled.forEach(name -> report.finding("partition",
             "compaction has removed many different records, so only a random share of them was compared", name));
+        lostElections().forEach(name -> report.finding("partition",
+            "the logs have a later leader epoch than the metadata", name));
         report.note(String.format(Locale.ROOT, "Read %s in %.1f s.", Report.size(bytesRead), elapsedMs / 1000.0));
         if (damaged.stream().anyMatch(each -> !each.target().cleanup().isCompacted()
             && each.findings().stream().anyMatch(found -> found.kind() == Finding.Kind.MISSING))) {
@@ -77,6 +81,11 @@ record VerifyReport(List<Result> results, long bytesRead, long elapsedMs) {
             report.next("To compare all keys, repeat the check with a higher --max-keys. Each million keys needs up to "
                 + "1 GB of heap in KAFKA_HEAP_OPTS.");
         }
+        if (damaged.isEmpty() && !lostElections().isEmpty()) { // A restart could elect a damaged replica.
+            report.next("Keep the clients stopped, because transactions can hang. Restart the leaders of "
+                + Report.some(lostElections()) + " one at a time, which raises their epochs, and verify again. Each "
+                + "lost election can need another restart.");
+        }
         new VerifyCures(damaged, output).addTo(report);
         report.print();
     }
@@ -88,6 +97,9 @@ record VerifyReport(List<Result> results, long bytesRead, long elapsedMs) {
             return "Replicas are damaged in " + damaged.size() + " of " + all + "."
                 + (ambiguous == 0 ? "" : " In " + ambiguous + ", the logs do not show which replica is right.");
         }
+        if (!lostElections().isEmpty()) {
+            return "The metadata has lost elections of " + lostElections().size() + " of " + all + ".";
+        }
         if (results.isEmpty()) {
             return "Nothing was checked: the cluster has no topic, or DESCRIBE on its topics is denied.";
         }
@@ -97,6 +109,10 @@ record VerifyReport(List<Result> results, long bytesRead, long elapsedMs) {
         }
         return sampled == 0 ? "The replicas of " + all + " are intact and equal."
             : "The result is unknown: only some keys were compared in " + sampled + " of " + all + ".";
+    }
+
+    private List<String> lostElections() {
+        return results.stream().filter(Result::hasLostElections).map(VerifyReport::name).toList();
     }
 
     private String leaderWarning() {
