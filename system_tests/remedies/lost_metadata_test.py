@@ -5,9 +5,11 @@ disks/replace_test.py returns to the log of a controller, after a broker has ser
 
 from __future__ import annotations
 
+import json
 import re
 
 from harness.admin.reassignment import lead, reassign
+from harness.cluster.node import KafkaNode
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import Acks
@@ -101,7 +103,8 @@ class LostMetadata(RackTest):
         with self.racks(spec, _ALLOWED, shared=False) as kafka:
             self.topics(kafka).create("old", [[1]])
             sent = self._write(kafka, "old", "old")
-            stale, emptied = (kafka.node(name) for name in standby(kafka))
+            # A defeated candidate can exit beside an emptied voter: see "A node does not start" in outage.md.
+            stale, emptied = sorted(map(kafka.node, standby(kafka)), key=_is_defeated_candidate)
             (complete,) = (n for n in kafka.kafka.select("controllers") if n not in (stale, emptied))
             commit_file = f"{complete.data_dir}/rackspan-metadata-commit"
             before = complete.host.read(commit_file)
@@ -134,6 +137,12 @@ class LostMetadata(RackTest):
         """The topic accepts writes and has kept its records."""
         kafka.kafka.wait_in_sync(SECONDS)
         expect.once_each([sent, self._write(kafka, f"{topic}-again", topic)], self.read(kafka, topic))
+
+
+def _is_defeated_candidate(node: KafkaNode) -> bool:
+    """True if the controller voted for another than the leader. Of three voters, that can only be one."""
+    state = json.loads(node.host.read(f"{node.data_dir}/{METADATA}/quorum-state"))
+    return state["votedId"] not in (state["leaderId"], -1)
 
 
 def _accept_loss(kafka: KafkaRacks) -> None:
