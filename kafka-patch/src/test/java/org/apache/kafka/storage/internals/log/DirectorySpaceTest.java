@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -78,6 +79,22 @@ final class DirectorySpaceTest {
         assertEquals(Set.of(Use.CLIENT), disk.space.state().stopped());
         disk.setFree(RESERVE + 2 * MB);
         assertEquals(Set.of(), disk.space.state().stopped());
+    }
+
+    /** A release ends with a measurement, so the state shows whether it ran. */
+    private boolean releases(XfsPreallocation preallocation, long freeAfterwards) {
+        disk.freeBytes = freeAfterwards;
+        preallocation.releaseIfShort(List.of());
+        return disk.space.state().freeBytes() == freeAfterwards;
+    }
+
+    @Test
+    void releaseIsRepeatedOnceIfTheDiskFillsUpMeanwhile() {
+        XfsPreallocation preallocation = new XfsPreallocation(directory.toFile(), disk.space);
+        disk.setFree(RESERVE + 5 * MB);
+        assertTrue(releases(preallocation, RESERVE - 1));
+        assertTrue(releases(preallocation, RESERVE - 2));
+        assertFalse(releases(preallocation, RESERVE - 3));
     }
 
     @Test

@@ -27,18 +27,24 @@ public final class XfsPreallocation {
     /** The most free space since the last release. */
     private long mostFreeBytes = Long.MAX_VALUE;
 
+    /** True if clients could not write during the last release. Their appends would have allocated blocks again. */
+    private boolean wasFull;
+
     public XfsPreallocation(File directory, DirectorySpace space) {
         this.directory = directory;
         this.space = space;
     }
 
-    /** Releases the blocks if space is short and has shrunk since the last time. This can flush the segments. */
+    /** Releases the blocks if space is short, and has shrunk or run out since the last time. This can flush. */
     public void releaseIfShort(Iterable<UnifiedLog> logs) {
         DirectorySpace.State now = space.state();
         mostFreeBytes = Math.max(mostFreeBytes, now.freeBytes());
-        if (!now.isEnforced() || !now.isLow() || mostFreeBytes - now.freeBytes() < now.reserveBytes() / 4) {
+        boolean isFull = now.stopped().contains(DirectorySpace.Use.CLIENT);
+        boolean isDue = isFull && !wasFull || mostFreeBytes - now.freeBytes() >= now.reserveBytes() / 4;
+        if (!now.isEnforced() || !now.isLow() || !isDue) {
             return;
         }
+        wasFull = isFull;
         try {
             if (Files.getFileStore(directory.toPath()).type().equals("xfs")) {
                 for (UnifiedLog log : logs) {
