@@ -96,8 +96,9 @@ abstract class AutopilotFixture {
         }).toArray(Topic[]::new);
         Config defaults =
             new Config(cluster.marked.stream().map(id -> new ConfigEntry("rackspan.drained." + id, null)).toList());
+        var targets = cluster.reassigning.stream().collect(Collectors.toMap(id -> id, id -> List.of(1, 2)));
         return new ClusterReader.Snapshot(Views.of(3, true, racks, List.of(new Voter(9, "w", true)), topics), List.of(),
-            reach, cluster.reassigning, defaults, nowMs, Set.of(), readOnly);
+            reach, targets, defaults, nowMs, Set.of(), readOnly);
     }
 
     void run(int seconds) throws Exception {

@@ -76,20 +76,20 @@ public final class ClusterReader {
 
     /**
      * @param unenforced the brokers' explanations of the values that they do not enforce
+     * @param targets    the final replicas of each running reassignment, including one that ended during the reading
      * @param nowMs      the time of the active controller
      * @param denied     the listed topics that the user may not read, which the view lacks; see {@link AccessCheck} for those that are not listed
      * @param readOnly   the topics of the view whose settings the user may not change
      */
-    public record Snapshot(ClusterView view, List<String> unenforced, Reach reach, Set<TopicPartition> reassigning,
+    public record Snapshot(ClusterView view, List<String> unenforced, Reach reach, Map<TopicPartition, List<Integer>> targets,
                            Config clusterDefaults, long nowMs, Set<String> denied, Set<String> readOnly) {
 
-        /** A reading by a user who has all permissions. */
-        public Snapshot(ClusterView view, List<String> unenforced, Reach reach, Set<TopicPartition> reassigning, Config clusterDefaults, long nowMs) {
-            this(view, unenforced, reach, reassigning, clusterDefaults, nowMs, Set.of(), Set.of());
+        public Set<TopicPartition> reassigning() {
+            return targets.keySet();
         }
 
         public Snapshot with(Reach other) {
-            return new Snapshot(view, unenforced, other, reassigning, clusterDefaults, nowMs, denied, readOnly);
+            return new Snapshot(view, unenforced, other, targets, clusterDefaults, nowMs, denied, readOnly);
         }
     }
 
@@ -143,8 +143,13 @@ public final class ClusterReader {
         Stream<Node> responding = asked.stream().filter(node -> !own.silent().contains(node));
         awaitFresh(quorum, Stream.concat(Stream.of(gateway), responding).map(Node::id).distinct().toList());
         return new Snapshot(new ClusterView(level, elr, brokers, defaults, topics, voters(quorum, brokers)), unenforced,
-            new Reach(ids(own.silent()), ids(own.cutOff())), moves.keySet(), clusterDefaults,
+            new Reach(ids(own.silent()), ids(own.cutOff())), targets(moves), clusterDefaults,
             now(quorum).orElseThrow(), denied, topics.keySet().stream().filter(name -> isReadOnly(described.get(name))).collect(Collectors.toSet()));
+    }
+
+    private static Map<TopicPartition, List<Integer>> targets(Map<TopicPartition, PartitionReassignment> moves) {
+        return moves.entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, move -> move.getValue().replicas()
+            .stream().filter(replica -> !move.getValue().removingReplicas().contains(replica)).toList()));
     }
 
     private static boolean isReadOnly(TopicDescription topic) {

@@ -5,7 +5,6 @@ import io.rackspan.prediction.ClusterView;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.connect.ClusterReader;
 import io.rackspan.tools.racks.connect.Invocation;
-import io.rackspan.tools.racks.connect.QuorumWatch;
 import io.rackspan.tools.racks.drain.DrainMarks;
 import io.rackspan.tools.racks.move.Inventory.State;
 import io.rackspan.tools.racks.move.Inventory.Storage;
@@ -38,21 +37,10 @@ public final class InventoryReader {
     }
 
     public static Inventory read(Invocation call) throws ExecutionException, InterruptedException, UsageException {
-        // Before the partitions, so that a reassignment that ends meanwhile still counts with its target.
-        Map<TopicPartition, List<Integer>> running = new HashMap<>();
-        QuorumWatch.run(call.connection()::route, __ -> call.admin().listPartitionReassignments().reassignments().get())
-            .forEach((id, move) -> running.put(id,
-                move.replicas().stream().filter(each -> !move.removingReplicas().contains(each)).toList()));
         ClusterReader.Snapshot snapshot = call.snapshot();
         ClusterView view = call.located(snapshot.view());
-        Inventory inventory = new Inventory(view, running, DrainMarks.in(snapshot.clusterDefaults()),
+        return new Inventory(view, snapshot.targets(), DrainMarks.in(snapshot.clusterDefaults()),
             storage(call.admin(), view, snapshot.reach().silent()));
-        for (TopicPartition id : snapshot.reassigning()) {
-            if (inventory.partition(id) != null) {
-                running.putIfAbsent(id, inventory.partition(id).replicas());
-            }
-        }
-        return inventory;
     }
 
     private static Map<Integer, Storage> storage(Admin admin, ClusterView view, List<Integer> silent)
