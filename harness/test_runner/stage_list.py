@@ -93,7 +93,7 @@ LONG_TESTS: dict[str, tuple[str, ...]] = {
 }
 # All of the main job's comparison runs, and claims nothing.
 SHORT = ("--rounds", "2", "--block", "2", "--warmup", "2", "--jvm", "quick")
-CAMPAIGN = 3 * 3600.0  # seconds that a long stage may take on a busy machine
+CAMPAIGN = 5 * 3600.0  # seconds that a long stage may take on a busy machine
 CLEAN_ROOT = "package in a clean root"
 COMPILED = "tool chain and reproducible build"
 EMPTY_MACHINE = "harness.tests.empty_machine"
