@@ -13,6 +13,7 @@ from confluent_kafka.admin import AdminClient, NewPartitions  # type: ignore[att
 from harness.admin.reassignment import places, submit
 from harness.common.wait import wait_for
 from harness.hosts.host import ProcessState
+from harness.recording.log_errors import Allowed
 from system_tests.lib import outages
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.outages import SECONDS, TWO_SITES
@@ -23,6 +24,10 @@ RATE = "follower.replication.throttled.rate"
 THROTTLED = "follower.replication.throttled.replicas"
 FAST = ("--throttle", "50000000")
 OFFSETS = "__consumer_offsets"
+_UNLOADED = Allowed(
+    r"(Could not delete offsets for|Unable to cleanup state for the) deleted topics.*not the correct coordinator",
+    "the test deletes the offsets topic, so Kafka can unload a coordinator before it cleans up",
+)
 
 
 class RebalanceMishaps(RackTest):
@@ -31,7 +36,8 @@ class RebalanceMishaps(RackTest):
     def test_moves_end_well_and_leave_no_throttle(self) -> None:
         """Each part deletes its topics. A throttle of one byte per second holds the partitions with a backlog."""
         settings = {**PATIENT, "replica.fetch.max.bytes": 1024}  # A throttle lets the first fetch pass.
-        with self.racks(self.spec("a:1,b:3", settings=settings), outages.ALLOWED, shared=False) as kafka:
+        allowed = [*outages.ALLOWED, _UNLOADED]
+        with self.racks(self.spec("a:1,b:3", settings=settings), allowed, shared=False) as kafka:
             self.kafka, self.admin, self.operator = kafka, self.topics(kafka), Operator(kafka, "a1")
             self.admin.set_broker(3, RATE, 777)
             self.run_twice_at_once()
