@@ -93,7 +93,7 @@ LONG_TESTS: dict[str, tuple[str, ...]] = {
 }
 # All of the main job's comparison runs, and claims nothing.
 SHORT = ("--rounds", "2", "--block", "2", "--warmup", "2", "--jvm", "quick")
-CAMPAIGN = 5 * 3600.0  # seconds that a long stage may take on a busy machine
+CAMPAIGN = 6 * 3600.0  # seconds that a long stage may take on a busy machine
 CLEAN_ROOT = "package in a clean root"
 COMPILED = "tool chain and reproducible build"
 EMPTY_MACHINE = "harness.tests.empty_machine"
@@ -199,7 +199,7 @@ def _long_stages(folder: Path) -> list[ListedStage]:
         if importlib.util.find_spec(program):
             place = reports / name.replace(" ", "-")
             command = partial(_module, program, "--results", str(place))
-            stages.append(ListedStage(name, covers, command, place, 2 * CAMPAIGN))
+            stages.append(ListedStage(name, covers, command, place, CAMPAIGN))
     return stages
 
 

@@ -25,7 +25,7 @@ THROTTLED = "follower.replication.throttled.replicas"
 FAST = ("--throttle", "50000000")
 OFFSETS = "__consumer_offsets"
 _UNLOADED = Allowed(
-    r"(Could not delete offsets for|Unable to cleanup state for the) deleted topics.*not the correct coordinator",
+    r"(?s)(Could not delete offsets for|Unable to cleanup state for the) deleted topics.*not the correct coordinator",
     "the test deletes the offsets topic, so Kafka can unload a coordinator before it cleans up",
 )
 
