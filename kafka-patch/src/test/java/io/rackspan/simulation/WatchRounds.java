@@ -13,15 +13,13 @@ final class WatchRounds implements Scheduler {
     static final long ROUND_MS = 50;
     static final long THRESHOLD_MS = 250;
     static final long STARTUP_MS = 3_000;
-    private static final long FETCH_WAIT_MS = 500;
 
     final StallWatch watch;
 
     private Runnable next;
 
     WatchRounds(World world) {
-        var settings =
-            new StallWatch.Settings(true, THRESHOLD_MS, STARTUP_MS, SimulatedPartition.LAG_MS, FETCH_WAIT_MS);
+        var settings = new StallWatch.Settings(true, THRESHOLD_MS, STARTUP_MS, SimulatedPartition.LAG_MS);
         watch = new StallWatch(settings, this, world.time, () -> { });
     }
 

@@ -3,6 +3,7 @@ package io.rackspan.cluster;
 
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.server.config.ReplicationConfigs;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 import org.apache.kafka.server.util.Scheduler;
 
@@ -51,6 +52,11 @@ public final class StallWatch {
      * @param fetchWaitMs the value of replica.fetch.wait.max.ms
      */
     public record Settings(boolean isEnabled, long thresholdMs, long startupMs, long maxLagMs, long fetchWaitMs) {
+
+        /** Assumes the default of replica.fetch.wait.max.ms. */
+        public Settings(boolean isEnabled, long thresholdMs, long startupMs, long maxLagMs) {
+            this(isEnabled, thresholdMs, startupMs, maxLagMs, ReplicationConfigs.REPLICA_FETCH_WAIT_MAX_MS_DEFAULT);
+        }
 
         /** A follower that learns of an epoch before its leader backs off, and then waits for its previous fetch. */
         static Settings of(AbstractConfig config) {
