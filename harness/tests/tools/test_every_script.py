@@ -31,6 +31,7 @@ pytestmark = pytest.mark.cluster
 HELP = {
     "kafka-features": 0,
     "kafka-metadata-quorum": 0,
+    "kafka-metadata-rescue": 0,
     "kafka-racks": 0,
     "kafka-run-class": 0,  # goes to java
     "kafka-stock-check": 2,
