@@ -22,7 +22,7 @@ final class FreshProducerIds {
         ProducerIdsBlock block = next.response();
         long firstId = nowMs * block.size();
         if (firstId <= block.firstProducerId() || features.rackspanLevel() == 0
-                || RackspanLevel.requiringRacks(configs).isEmpty()) {
+                || configs.allConfigs().values().stream().noneMatch(RackspanLevel::requiresRacks)) {
             return next;
         }
         ProducerIdsBlock fresh = new ProducerIdsBlock(block.assignedBrokerId(), firstId, block.size());

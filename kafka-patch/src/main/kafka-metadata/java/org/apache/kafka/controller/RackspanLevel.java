@@ -192,14 +192,18 @@ final class RackspanLevel {
     }
 
     /** Names the topics and the cluster default that require several racks. */
-    static SortedSet<String> requiringRacks(ConfigurationControlManager configs) {
+    private static SortedSet<String> requiringRacks(ConfigurationControlManager configs) {
         SortedSet<String> requiring = new TreeSet<>();
         configs.allConfigs().forEach((resource, settings) -> {
-            // A degraded topic requires its racks again when the degrade ends, which nothing can refuse
-            if (LevelSettings.needsLevel(RACKS, settings.get(RACKS)) || RackRules.declaredRacks(settings, Map.of()) > 1)
+            if (requiresRacks(settings))
                 requiring.add(LevelSettings.words(resource));
         });
         return requiring;
+    }
+
+    /** Also true for a degraded topic, which requires its racks again when the degrade ends. */
+    static boolean requiresRacks(Map<String, String> settings) {
+        return LevelSettings.needsLevel(RACKS, settings.get(RACKS)) || RackRules.declaredRacks(settings, Map.of()) > 1;
     }
 
     private static ApiMessageAndVersion clusterDefault(String name, String value) {
