@@ -45,6 +45,14 @@ final class LostElectionsTest extends ThreeReplicas {
     }
 
     @Test
+    void onlyReadableReplicaMayBeDamaged() throws IOException {
+        appendInEpoch(replicas.get(leader), 7);
+        Result result = verify(List.of(leader));
+        assertFalse(result.hasLostElections());
+        assertFalse(result.isComplete());
+    }
+
+    @Test
     void unreadPartitionHasLostNothing() {
         assertFalse(verify(List.of()).hasLostElections());
     }

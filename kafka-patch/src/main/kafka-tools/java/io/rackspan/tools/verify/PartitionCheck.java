@@ -34,7 +34,7 @@ final class PartitionCheck {
     private final Map<Integer, Long> stableOffsets = new HashMap<>();
     private final SortedMap<Integer, String> unchecked = new TreeMap<>();
     private MissingKeys keys;
-    private boolean hasLostElections;
+    private boolean hasLostElections = true; // until a pass shows otherwise
 
     PartitionCheck(Target target, IntFunction<Replica> replicas, Shared shared) {
         this.target = target;
@@ -84,8 +84,9 @@ final class PartitionCheck {
         doubted.addAll(new Comparison(target, readers, findings, keys, aborted, shared.time.milliseconds())
             .run(end, stableBeforeEnd));
         findings.all().forEach(finding -> doubted.add(finding.broker()));
-        // No checksum covers a batch's epoch, so one replica alone may just be damaged.
-        hasLostElections = !readers.isEmpty() && readers.stream().allMatch(ReplicaReader::isAheadOfMetadata);
+        // No checksum covers a batch's epoch, so one of several replicas may just be damaged.
+        hasLostElections = hasLostElections && readers.size() >= Math.min(2, target.replicas().size())
+            && readers.stream().allMatch(ReplicaReader::isAheadOfMetadata);
         readers.stream().filter(reader -> reader.failure() != null)
             .forEach(reader -> unchecked.put(reader.broker, reader.failure()));
         keys.endPass(unchecked.keySet());

@@ -53,7 +53,7 @@ final class VerifyReportTest {
     void lostElectionsNeedRestartsOnceNoReplicaIsDamaged() throws Exception {
         Result ahead = new Result(result(0, Map.of()).target(), List.of(), Set.of(), new TreeMap<>(), false, true);
         assertEquals(1, print(false, ahead).exitCode());
-        print(false, ahead).assertContains("has lost elections", "Restart the leaders of orders-0");
+        print(false, ahead).assertContains("has lost elections", "Restart the leaders of orders-0", "ok-to-stop 1");
         assertEquals("orders-0", print(true, ahead).json().at("/lostElections/0").asText());
         print(false, ahead, result(1, Map.of(), CORRUPT)).assertOmits("Restart the leaders");
     }

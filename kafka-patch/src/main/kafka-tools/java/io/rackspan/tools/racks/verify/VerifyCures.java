@@ -12,11 +12,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The next steps for the partitions in which {@link VerifyVerb} has found damage.
+ * The next steps for the partitions in which {@link VerifyVerb} has found damage or lost elections.
  *
  * @param damaged the results that have findings
+ * @param lostElections the results whose logs have a later leader epoch than the metadata
  */
-record VerifyCures(List<Result> damaged, Output output) {
+record VerifyCures(List<Result> damaged, List<Result> lostElections, Output output) {
 
     private static final String GUIDE = "docs/operations/replace.md";
 
@@ -34,6 +35,17 @@ record VerifyCures(List<Result> damaged, Output output) {
             .map(result -> new Rebuild(result.findings().get(0).broker(), notIntact(result))).distinct()
             .min(Comparator.comparingInt(rebuild -> endangered(rebuild).size()))
             .ifPresent(rebuild -> addRebuild(report, rebuild));
+        if (damaged.isEmpty() && !lostElections.isEmpty()) { // A restart could elect a damaged replica.
+            addRestarts(report);
+        }
+    }
+
+    private void addRestarts(Report report) {
+        String firstLeader = String.valueOf(lostElections.get(0).target().leader());
+        report.next("Keep the clients stopped, because transactions can hang. Restart the leaders of "
+            + Report.some(names(lostElections)) + " one at a time, which raises their epochs. Check first what each "
+            + "stop interrupts:", output.command("ok-to-stop", firstLeader));
+        report.next("Verify again. Each lost election can need another restart (" + GUIDE + ").");
     }
 
     private void addRebuild(Report report, Rebuild rebuild) {

@@ -34,7 +34,8 @@ record VerifyReport(List<Result> results, long bytesRead, long elapsedMs) {
             result.unchecked().forEach((broker, why) -> unchecked.add(new Unchecked(topic, partition, broker, why)));
         }
         boolean isComplete = !results.isEmpty() && results.stream().allMatch(Result::isComplete);
-        Verdict answer = Verdict.of(damages.isEmpty() && lostElections().isEmpty())
+        List<Result> lostElections = results.stream().filter(Result::hasLostElections).toList();
+        Verdict answer = Verdict.of(damages.isEmpty() && lostElections.isEmpty())
             .and(isComplete ? Verdict.YES : Verdict.UNKNOWN);
         List<String> sampled = results.stream().filter(Result::isSampled).map(VerifyReport::name).toList();
         if (!damages.isEmpty()) {
@@ -48,26 +49,27 @@ record VerifyReport(List<Result> results, long bytesRead, long elapsedMs) {
             document.put("findings", damages);
             document.put("unchecked", unchecked);
             document.put("sampled", sampled);
-            document.put("lostElections", lostElections());
+            document.put("lostElections", lostElections.stream().map(VerifyReport::name).toList());
             document.put("warnings", output.warnings());
             output.json(document);
         } else {
-            print(output, damages, unchecked, sampled);
+            print(output, damages, unchecked, sampled, lostElections);
         }
         return answer.exitCode();
     }
 
-    private void print(Output output, List<Damage> damages, List<Unchecked> unchecked, List<String> sampled) {
+    private void print(Output output, List<Damage> damages, List<Unchecked> unchecked, List<String> sampled,
+                       List<Result> lostElections) {
         List<Result> damaged = results.stream().filter(result -> !result.findings().isEmpty()).toList();
-        Report report = new Report(output, verdict(damaged, unchecked.size(), sampled.size()));
+        Report report = new Report(output, verdict(damaged, unchecked.size(), sampled.size(), lostElections.size()));
         damages.forEach(each -> report.finding("range", "the replica on broker " + each.broker + " " + each.kind.text(),
             each.topic + "-" + each.partition + " at offsets " + each.from + " to " + (each.to - 1)));
         unchecked.forEach(each -> report.finding("replica",
             "not checked on broker " + each.broker + " (" + each.reason + ")", each.topic + "-" + each.partition));
         sampled.forEach(name -> report.finding("partition",
             "compaction has removed many different records, so only a random share of them was compared", name));
-        lostElections().forEach(name -> report.finding("partition",
-            "the logs have a later leader epoch than the metadata", name));
+        lostElections.forEach(result -> report.finding("partition",
+            "the logs have a later leader epoch than the metadata", name(result)));
         report.note(String.format(Locale.ROOT, "Read %s in %.1f s.", Report.size(bytesRead), elapsedMs / 1000.0));
         if (damaged.stream().anyMatch(each -> !each.target().cleanup().isCompacted()
             && each.findings().stream().anyMatch(found -> found.kind() == Finding.Kind.MISSING))) {
@@ -81,24 +83,19 @@ record VerifyReport(List<Result> results, long bytesRead, long elapsedMs) {
             report.next("To compare all keys, repeat the check with a higher --max-keys. Each million keys needs up to "
                 + "1 GB of heap in KAFKA_HEAP_OPTS.");
         }
-        if (damaged.isEmpty() && !lostElections().isEmpty()) { // A restart could elect a damaged replica.
-            report.next("Keep the clients stopped, because transactions can hang. Restart the leaders of "
-                + Report.some(lostElections()) + " one at a time, which raises their epochs, and verify again. Each "
-                + "lost election can need another restart.");
-        }
-        new VerifyCures(damaged, output).addTo(report);
+        new VerifyCures(damaged, lostElections, output).addTo(report);
         report.print();
     }
 
-    private String verdict(List<Result> damaged, int unchecked, int sampled) {
+    private String verdict(List<Result> damaged, int unchecked, int sampled, int lostElections) {
         String all = Report.count(results.size(), "partition");
         if (!damaged.isEmpty()) {
             long ambiguous = damaged.stream().filter(Result::isAmbiguous).count();
             return "Replicas are damaged in " + damaged.size() + " of " + all + "."
                 + (ambiguous == 0 ? "" : " In " + ambiguous + ", the logs do not show which replica is right.");
         }
-        if (!lostElections().isEmpty()) {
-            return "The metadata has lost elections of " + lostElections().size() + " of " + all + ".";
+        if (lostElections > 0) {
+            return "The metadata has lost elections of " + lostElections + " of " + all + ".";
         }
         if (results.isEmpty()) {
             return "Nothing was checked: the cluster has no topic, or DESCRIBE on its topics is denied.";
@@ -109,10 +106,6 @@ record VerifyReport(List<Result> results, long bytesRead, long elapsedMs) {
         }
         return sampled == 0 ? "The replicas of " + all + " are intact and equal."
             : "The result is unknown: only some keys were compared in " + sampled + " of " + all + ".";
-    }
-
-    private List<String> lostElections() {
-        return results.stream().filter(Result::hasLostElections).map(VerifyReport::name).toList();
     }
 
     private String leaderWarning() {
