@@ -2,19 +2,25 @@
 
 from __future__ import annotations
 
+import json
 import re
 import shlex
 
 from ducktape.mark import matrix
 
+from harness.cluster.node import KafkaNode
+from harness.common.wait import wait_for
+from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.recording.log_files import METADATA
+from system_tests.disks.replace_test import format_new_disk
 from system_tests.lib import expect, outages
 from system_tests.lib.base import PATIENT, RackTest
-from system_tests.lib.failed_starts import EXITS, start_fails
+from system_tests.lib.failed_starts import EXITS, start_fails, wait_exit
+from system_tests.upgrade.formatted_test import standby
 
 
 class FailedStart(RackTest):
-    """One broker, which has the only copy of the records, and one controller in a dynamic quorum."""
+    """One broker, which has the only copy of the records."""
 
     @matrix(stock=[False, True])  # type: ignore[untyped-decorator]  # ducktape has no types
     def test_files_that_a_power_cut_has_emptied(self, stock: bool) -> None:
@@ -44,3 +50,43 @@ class FailedStart(RackTest):
             expect.once_each([sent], self.read(kafka, "orders"))
             level = "kraft.version.*FinalizedVersionLevel: 1" if stock else "rackspan.version.*FinalizedVersionLevel: 3"
             assert re.search(level, kafka.tool("kafka-features.sh", "describe"))
+
+    @matrix(stock=[False, True])  # type: ignore[untyped-decorator]
+    def test_a_defeated_candidate_starts_after_the_last_active_controller(self, stock: bool) -> None:
+        """The candidate resumes its lost election, and a voter that knows the epoch but no leader rejects that."""
+        distribution = "stock" if stock else ""
+        spec = self.spec(
+            "a:1", distribution=distribution, controllers=3, features={"kraft.version": 0}, settings=PATIENT
+        )
+        with self.racks(spec, [*outages.ALLOWED, EXITS], shared=False) as kafka:
+            self.topics(kafka).create("orders", [[1]])
+            sent = self.produce(kafka, "before", "orders")
+            expect.all_acknowledged(sent, 20)
+            (active,) = kafka.kafka.select("controller")
+            candidate, emptied = map(kafka.node, standby(kafka))
+            kafka.kafka.kill("all")
+            format_new_disk(kafka, emptied)
+            election = json.loads(active.host.read(_quorum_state(active)))
+            candidate.host.write(_quorum_state(candidate), json.dumps(election | {"votedId": candidate.node.id}))
+            # The emptied voter learns the epoch from the candidate, but only sometimes before the candidate gives up.
+            emptied.host.run(["mkdir", "-p", f"{emptied.data_dir}/{METADATA}"])
+            emptied.host.write(_quorum_state(emptied), json.dumps(election | {"votedId": -1, "leaderId": -1}))
+            started = _starts(kafka, emptied)
+            emptied.start()
+            wait_for(f"{emptied.name} to listen", lambda: _starts(kafka, emptied) > started, outages.SECONDS)
+            candidate.start()
+            wait_exit(candidate, "Received unexpected invalid request error")
+
+            kafka.kafka.start([active.name, "a1"])
+            kafka.kafka.start(candidate.name)
+            kafka.kafka.stop(emptied.name)  # The quorum now needs the candidate.
+            self.topics(kafka).create("later", [[1]])
+            expect.once_each([sent], self.read(kafka, "orders"))
+
+
+def _quorum_state(node: KafkaNode) -> str:
+    return f"{node.data_dir}/{METADATA}/quorum-state"
+
+
+def _starts(kafka: KafkaRacks, node: KafkaNode) -> int:
+    return len(kafka.logged(node.name, "Awaiting socket connections", ["server.log"]))

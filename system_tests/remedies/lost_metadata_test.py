@@ -103,7 +103,7 @@ class LostMetadata(RackTest):
         with self.racks(spec, _ALLOWED, shared=False) as kafka:
             self.topics(kafka).create("old", [[1]])
             sent = self._write(kafka, "old", "old")
-            # A defeated candidate can exit beside an emptied voter: see "A node does not start" in outage.md.
+            # A defeated candidate can exit beside an emptied voter: see failed_start_test.py.
             stale, emptied = sorted(map(kafka.node, standby(kafka)), key=_is_defeated_candidate)
             (complete,) = (n for n in kafka.kafka.select("controllers") if n not in (stale, emptied))
             commit_file = f"{complete.data_dir}/rackspan-metadata-commit"
