@@ -63,7 +63,12 @@ ELSEWHERE = {
     ".venv/bin/python -m harness.lab.manifests": "test_chart.py compares its result with the files",
     ".venv/bin/python -m system_tests.labs.kubernetes_lab up": "Kubernetes, which starts the same lab",
     ".venv/bin/python -m system_tests.labs.kubernetes_stage --attach install zone": "Kubernetes, with all phases",
+    "bin/kafka-delete-records.sh --bootstrap-server HOST:9092 --offset-json-file offsets.json": "full_disk_test.py",
+    "bin/kafka-racks.sh roll --bootstrap-server HOST:9092 --exec '": "systemd, with the following lines",
 }
+
+# Options that commands need because the cluster of these tests has a single controller.
+ONE_CONTROLLER = {"bin/kafka-racks.sh roll --dry-run --bootstrap-server HOST:9092": " --skip 101"}
 
 # The pages show the experiments at the length of their figures. These options, which override those of the page,
 # check that each command works without repeating the measurement.
@@ -241,7 +246,7 @@ def test_commands_of(document: Path, environment: dict[str, str], brokers: Broke
             Topics(bootstrap).set("my-topic", "min.insync.racks", MIN_RACKS[document.name])
         run = _run  # as a user does; once a document, as Python takes its time to start
         for command in _joined(wanted):
-            run(command.replace("HOST:9092", bootstrap), environment)
+            run(command.replace("HOST:9092", bootstrap) + ONE_CONTROLLER.get(command, ""), environment)
             run = _run_quickly if command.startswith("./rackspan") else run
 
 
