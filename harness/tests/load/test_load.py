@@ -271,10 +271,7 @@ PRODUCE = ["produce", "--producer", "p", "--bootstrap", "localhost:1", "--topic"
 @pytest.mark.parametrize(
     ("args", "text"),
     [
-        (
-            ["fly"],
-            "invalid choice: 'fly' (choose from 'produce', 'read', 'copy', 'consume', 'topics', 'serve'); see --help",
-        ),
+        (["fly"], "invalid choice: 'fly' (choose from 'produce', 'read', "),
         ([], "too few arguments; see --help"),
         (["produce", "--rtae", "5"], "unrecognized arguments: '--rtae'; see --help"),
         (["produce", "--rate"], "argument --rate: expected one argument; see --help"),

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -86,7 +87,8 @@ def test_settings_unknown_to_stock_are_listed_and_removed(cluster: KafkaCluster)
     assert {"type": "brokers", "name": "", "settings": settings} in document["unknownToStock"]["settings"], document
     removed = script(*to_stock, "--remove")
     assert "Removing min.insync.racks=1 of the cluster default\n" in removed.stderr, removed
-    assert limit in found.stdout and f"Removing {limit} of " in removed.stderr, (found, removed)
+    assert limit in found.stdout, found
+    assert re.search(f"^Removing .*{limit} .*of topic t$", removed.stderr, re.MULTILINE), removed
     clean = script(*to_stock)
     for at_stock in (removed, clean):
         assert at_stock.returncode == 0, at_stock
@@ -174,7 +176,7 @@ def moved_to_the_other_disk(bootstrap: str, disks: list[Path], tmp_path: Path) -
 
 def test_the_build_is_named() -> None:
     distribution = find("rackspan")
-    assert script("kafka-topics", "--version").stdout == "4.3.1 (Commit:26b251a451ce941d-rackspan-3)\n"
+    assert script("kafka-topics", "--version").stdout == "4.3.1 (Commit:26b251a451ce941d-rackspan-4)\n"
     own = script("rackspan-kafka", "--version")
     assert own.stdout == f"rackspan-kafka 4.3.1-4: Apache Kafka 4.3.1 with {len(distribution.patches)} patches\n", own
     wrong = script("rackspan-kafka", "--versoin")
