@@ -16,7 +16,12 @@ from harness.common.paths import project_root
 @pytest.mark.variant
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize(
-    ("release", "runner"), [("d2a541629b", "harness.runner.session"), ("20069cf", "harness.ducktape_support.session")]
+    ("release", "runner"),
+    [
+        ("d2a541629b", "harness.runner.session"),
+        ("20069cf", "harness.ducktape_support.session"),
+        ("18fb57f6", "harness.ducktape_support.session"),
+    ],
 )
 def test_the_sanity_test_and_the_outage_plan_of_a_release_pass(release: str, runner: str, tmp_path: Path) -> None:
     command = ["git", "-C", str(project_root()), "archive", release, "system_tests"]
