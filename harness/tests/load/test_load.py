@@ -271,7 +271,11 @@ PRODUCE = ["produce", "--producer", "p", "--bootstrap", "localhost:1", "--topic"
 @pytest.mark.parametrize(
     ("args", "text"),
     [
-        (["fly"], "invalid choice: 'fly' (choose from 'produce', 'read', "),
+        (
+            ["fly"],
+            "invalid choice: 'fly' (choose from 'produce', 'read', 'copy', 'streams', 'cycles', 'consume', 'topics', "
+            "'serve'); see --help",
+        ),
         ([], "too few arguments; see --help"),
         (["produce", "--rtae", "5"], "unrecognized arguments: '--rtae'; see --help"),
         (["produce", "--rate"], "argument --rate: expected one argument; see --help"),
