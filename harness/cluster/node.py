@@ -51,6 +51,7 @@ class KafkaNode:
         self.jvm = jvm
         self.marker = dict(marker)
         self.data_dir = f"{host.root}/data"
+        self.quorum_state_file = f"{self.data_dir}/__cluster_metadata-0/quorum-state"
         self.logs_dir = f"{host.root}/logs"
         self.properties_file = f"{host.root}/server.properties"
         self.pid_file = f"{host.root}/pid"

@@ -119,7 +119,7 @@ def _forget_quorum_leader(node: KafkaNode) -> None:
     """
     repairs_itself = "damaged-logs.patch" in node.distribution.patches
     if node.node.role == "broker" and not repairs_itself and not node.plan.spec.has_static_quorum:
-        node.host.run(["rm", "-f", "--", f"{node.data_dir}/__cluster_metadata-0/quorum-state"])
+        node.host.run(["rm", "-f", "--", node.quorum_state_file])
 
 
 def _script(data_dir: str, lost: Loss) -> str:

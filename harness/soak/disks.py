@@ -18,7 +18,6 @@ from harness.faults.new_disk import replace_disk, wait_voters_missed
 from harness.faults.power import lose_unflushed, power_cut
 from harness.faults.process import heal, nodes_down
 from harness.hosts.host import ProcessState
-from harness.recording.log_files import METADATA
 from harness.soak.place import FaultPlace
 from harness.soak.schedule import MOUNTED, QUORUM, RACK_WITH_CONTROLLER, ScheduledFault
 from harness.spec.cluster_spec import ClusterSpec
@@ -126,6 +125,6 @@ def known_start_failure_repaired(place: FaultPlace) -> Iterator[None]:
         if not failed:
             raise
         for node in failed:
-            node.host.run(["rm", "--", f"{node.data_dir}/{METADATA}/quorum-state"])
+            node.host.run(["rm", "--", node.quorum_state_file])
             place.run.event("fault", "quorum-state deleted", "point", {"node": node.name})
         heal(place.cluster, "all")

@@ -37,7 +37,7 @@ class FailedStart(RackTest):
             assert broker.host.shell(f"truncate --size 0 {shlex.quote(metadata)}/*.log").code == 0
             if stock:
                 start_fails(kafka, broker.name, "Expected to be Follower")
-                broker.host.remove(f"{metadata}/quorum-state")
+                broker.host.remove(broker.quorum_state_file)
             kafka.kafka.start(broker.name)
 
             kafka.kafka.kill(controller.name)
@@ -66,11 +66,11 @@ class FailedStart(RackTest):
             candidate, emptied = map(kafka.node, standby(kafka))
             kafka.kafka.kill("all")
             format_new_disk(kafka, emptied)
-            election = json.loads(active.host.read(_quorum_state(active)))
-            candidate.host.write(_quorum_state(candidate), json.dumps(election | {"votedId": candidate.node.id}))
+            election = json.loads(active.host.read(active.quorum_state_file))
+            candidate.host.write(candidate.quorum_state_file, json.dumps(election | {"votedId": candidate.node.id}))
             # The emptied voter learns the epoch from the candidate, but only sometimes before the candidate gives up.
             emptied.host.run(["mkdir", "-p", f"{emptied.data_dir}/{METADATA}"])
-            emptied.host.write(_quorum_state(emptied), json.dumps(election | {"votedId": -1, "leaderId": -1}))
+            emptied.host.write(emptied.quorum_state_file, json.dumps(election | {"votedId": -1, "leaderId": -1}))
             started = _starts(kafka, emptied)
             emptied.start()
             wait_for(f"{emptied.name} to listen", lambda: _starts(kafka, emptied) > started, outages.SECONDS)
@@ -82,10 +82,6 @@ class FailedStart(RackTest):
             kafka.kafka.stop(emptied.name)  # The quorum now needs the candidate.
             self.topics(kafka).create("later", [[1]])
             expect.once_each([sent], self.read(kafka, "orders"))
-
-
-def _quorum_state(node: KafkaNode) -> str:
-    return f"{node.data_dir}/{METADATA}/quorum-state"
 
 
 def _starts(kafka: KafkaRacks, node: KafkaNode) -> int:

@@ -141,7 +141,7 @@ class LostMetadata(RackTest):
 
 def _is_defeated_candidate(node: KafkaNode) -> bool:
     """True if the controller voted for another than the leader. Of three voters, that can only be one."""
-    state = json.loads(node.host.read(f"{node.data_dir}/{METADATA}/quorum-state"))
+    state = json.loads(node.host.read(node.quorum_state_file))
     return state["votedId"] not in (state["leaderId"], -1)
 
 
