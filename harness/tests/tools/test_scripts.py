@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from pathlib import Path
 
 import pytest
@@ -75,7 +74,7 @@ def test_settings_unknown_to_stock_are_listed_and_removed(cluster: KafkaCluster)
     default = ("--alter", "--entity-type", "brokers", "--entity-default")
     tool(cluster, "kafka-configs", *default, "--add-config", "min.insync.racks=1,acks.all.scope=isr")
     limit = "max.decompressed.message.bytes=4000000"
-    tool(cluster, "kafka-configs", "--alter", "--topic", "t", "--add-config", limit)
+    tool(cluster, "kafka-topics", "--create", "--topic", "limited", "--config", limit)
     to_stock = ("kafka-racks", "preflight", "--level", "0", *at)
     found = script(*to_stock)
     assert found.returncode == 1 and found.stdout.startswith("The cluster is not ready for stock Kafka.\n"), found
@@ -88,7 +87,7 @@ def test_settings_unknown_to_stock_are_listed_and_removed(cluster: KafkaCluster)
     removed = script(*to_stock, "--remove")
     assert "Removing min.insync.racks=1 of the cluster default\n" in removed.stderr, removed
     assert limit in found.stdout, found
-    assert re.search(f"^Removing .*{limit} .*of topic t$", removed.stderr, re.MULTILINE), removed
+    assert f"Removing {limit} of topic limited\n" in removed.stderr, removed
     clean = script(*to_stock)
     for at_stock in (removed, clean):
         assert at_stock.returncode == 0, at_stock
