@@ -79,6 +79,7 @@ def test_p7_alone_is_measured_where_the_baseline_has_acks_min_insync_replicas(tm
 
 
 @pytest.mark.parametrize("target", ["a1", "rack:a"])
+@pytest.mark.variant
 def test_p7_is_measured_against_stock_where_the_leader_is_killed(tmp_path: Path, target: str) -> None:
     fault = {"how": "kill", "target": target, "seconds": 1.0, "recover": 0.0}
     stock = {"distribution": "stock"}
@@ -88,6 +89,7 @@ def test_p7_is_measured_against_stock_where_the_leader_is_killed(tmp_path: Path,
     assert measured(tmp_path / "other", per_block=100, fault=fault)["goals"] == []
 
 
+@pytest.mark.variant
 def test_blocks_beyond_a_limit_are_invalid_and_the_page_says_why(tmp_path: Path) -> None:
     invalid: dict[tuple[int, str], list[str] | None] = {
         (0, "candidate"): ["the processors were 95% busy"],
@@ -136,6 +138,7 @@ def test_a_run_without_valid_blocks_says_so_and_has_no_pictures(tmp_path: Path) 
         ("minisr", 300, "due_mono_ns", 3 * SECOND // 2, "drifted apart by 1.500 s until the due times of"),
     ],
 )
+@pytest.mark.variant
 def test_a_clock_that_went_back_is_refused(
     spark: SparkSession, tmp_path: Path, producer: str, row: int, column: str, by: int, reported: str
 ) -> None:

@@ -85,6 +85,7 @@ def test_counts_say_what_the_records_say(spark: SparkSession, equal_racks: dict[
     ]
 
 
+@pytest.mark.variant
 def test_p8_end_to_end_latency_is_equal_whatever_the_producer_waits_for(tmp_path: Path) -> None:
     path = consumed(bench_run(tmp_path / "run", rtt_ms={"b": 2.0, "c": 20.0}))
     part = plain_counts.part(path)
@@ -107,6 +108,7 @@ def test_equal_means_on_both_variants(low: float, high: float, expected: str) ->
     assert verdict(GOALS["P8", 500], low, high, 1.0) == expected
 
 
+@pytest.mark.variant
 def test_p6_stalled_followers_need_a_sample_that_carries_the_quantile(spark: SparkSession, tmp_path: Path) -> None:
     few = counted(bench_run(tmp_path / "few"))
     workload(few, stalls={"nodes": ["b1", "c1"], "seconds": 0.05, "every": 1.6})

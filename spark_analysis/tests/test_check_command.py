@@ -104,6 +104,7 @@ def test_a_flipped_bit_is_an_error_of_the_data(
     assert f"{file} cannot be read" in printed and "CRC checksum verification failed" in printed
 
 
+@pytest.mark.variant
 def test_a_task_of_spark_that_cannot_read_a_file_says_which(spark: SparkSession, run: Path) -> None:
     file = _flip(run, "acks", "done_ns")
     with pytest.raises(AnalysisError, match="cannot be read") as caught:

@@ -36,6 +36,7 @@ def report(out: Path, *runs: Path) -> dict[str, Any]:
     return made
 
 
+@pytest.mark.variant
 def test_a_new_folder_is_the_only_one_read(
     spark: SparkSession, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -62,6 +63,7 @@ def test_a_new_folder_is_the_only_one_read(
     assert len(pq.read_table(out / "tables/outcomes")) == 1, "tables of a run that was not requested are gone"
 
 
+@pytest.mark.variant
 def test_two_runs_are_computed_at_a_time_and_keep_their_order(
     spark: SparkSession, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -133,6 +135,7 @@ for n in range(300):
 """
 
 
+@pytest.mark.variant
 def test_two_reports_that_keep_the_same_run_do_not_disturb_each_other(tmp_path: Path) -> None:
     folder = small(tmp_path / "a", 5)
     command = [sys.executable, "-c", KEEP, str(folder), str(tmp_path / "cache")]

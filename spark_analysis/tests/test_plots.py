@@ -49,6 +49,7 @@ def test_a_point_shows_its_values_when_the_mouse_is_over_it(page: Browser, docum
     assert page.violations == []
 
 
+@pytest.mark.variant
 def test_dragging_in_the_strip_zooms_all_panels_until_a_double_click(page: Browser) -> None:
     strip = '.plot g[aria-roledescription="area mark container"]'
     before = page.ask(_TICKS)

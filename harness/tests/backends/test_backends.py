@@ -26,6 +26,7 @@ from harness.tests import ssh_machines
 from harness.tests.support.bare_hosts import Hosts, hosts_of
 from harness.tests.support.limits import STUCK
 
+REMOTE = [pytest.param(name, marks=pytest.mark.variant) for name in ("ssh", "docker")]
 TALK = "import socket, sys; s = socket.create_connection((sys.argv[1], 7000), 2); print(s.recv(9).decode())"
 LISTEN = """import socket, sys
 s = socket.create_server((sys.argv[1], 7000))
@@ -38,7 +39,7 @@ my $s = IO::Socket::INET->new(LocalAddr => $ARGV[0], LocalPort => 7000, Listen =
 while (my $c = $s->accept) { print $c "well met\n"; close $c }"""
 
 
-@pytest.fixture(scope="module", params=["local", "netns", "ssh", "docker"])
+@pytest.fixture(scope="module", params=["local", "netns", *REMOTE])
 def backend(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     name: str = request.param
     if name == "netns" and (skip_reason := attempt().skip_reason):

@@ -65,6 +65,7 @@ def test_variables_become_settings_as_in_the_official_image(container: Container
     assert [(container["DATA"] / name).stat().st_mode & 0o777 for name in (".", "meta.properties")] == [0o770, 0o660]
 
 
+@pytest.mark.variant
 def test_mounted_settings_are_the_base_and_variables_win(container: Container) -> None:
     kept = "process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@localhost:9093\n"
     kept += "controller.listener.names=CONTROLLER\nlisteners=PLAINTEXT://:9092,CONTROLLER://:9093\n"
@@ -77,6 +78,7 @@ def test_mounted_settings_are_the_base_and_variables_win(container: Container) -
     assert (logs / "meta.properties").is_file() and "num.partitions=3" in mounted.read_text()
 
 
+@pytest.mark.variant
 def test_stores_and_passwords_are_taken_from_files_by_name(container: Container) -> None:
     for name, text in {"store.p12": "", "password": "of the store"}.items():
         (container["SECRETS"] / name).write_text(text)
@@ -130,6 +132,7 @@ def test_a_failed_disk_stops_only_a_new_node_or_its_metadata_log(container: Cont
     assert refused.returncode == 1 and refused.stderr.startswith(f"error: cannot write to {failed} ")
 
 
+@pytest.mark.variant
 def test_settings_that_kafka_refuses_are_reported(container: Container) -> None:
     refused = container.start(CLUSTER_ID=ID, **SEVERAL | {"KAFKA_NODE_ID": "9"})
     assert refused.returncode == 1 and refused.stderr.startswith("error: cannot prepare this node: ")
@@ -137,7 +140,8 @@ def test_settings_that_kafka_refuses_are_reported(container: Container) -> None:
     assert not (container["DATA"] / "meta.properties").exists()
 
 
-@pytest.mark.parametrize("mounted", [False, pytest.param(True, marks=pytest.mark.variant)])
+@pytest.mark.variant
+@pytest.mark.parametrize("mounted", [False, True])
 def test_log_levels_keep_the_appenders(container: Container, mounted: bool) -> None:
     expected = yaml.safe_load((container.home / "config" / "log4j2.yaml").read_text())["Configuration"]
     if mounted:

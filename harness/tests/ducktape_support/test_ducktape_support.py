@@ -175,6 +175,7 @@ class Uses(Test):
 """
 
 
+@pytest.mark.variant
 def test_the_folder_of_a_program_goes_with_its_test(suite_folder: Path, tmp_path: Path) -> None:
     (suite_folder / "uses_test.py").write_text(USES_A_FOLDER)
     session = run_suite([suite_folder], tmp_path)
@@ -203,6 +204,7 @@ class Lucky(Test):
 """
 
 
+@pytest.mark.variant
 def test_a_second_attempt_is_reported_apart(suite_folder: Path, tmp_path: Path) -> None:
     (suite_folder / "lucky_test.py").write_text(SECOND_TIME_LUCKY)
     once = run_suite([suite_folder], tmp_path / "once")
@@ -253,6 +255,7 @@ class Waits(Test):
 
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL])
+@pytest.mark.variant
 def test_an_interrupted_test_has_no_second_attempt(suite_folder: Path, tmp_path: Path, number: signal.Signals) -> None:
     (suite_folder / "waits_test.py").write_text(WAITS_AT_FIRST)
     command = [sys.executable, "-m", "harness.ducktape_support.session", "--results", str(tmp_path), "--attempts", "2"]

@@ -23,6 +23,7 @@ class Own(Test):
 """
 
 
+@pytest.mark.variant
 def test_a_folder_runs_from_a_relative_path_and_a_failure_can_be_repeated(tmp_path, monkeypatch, home):
     folder = tmp_path / "my tests v1.2"
     folder.mkdir()

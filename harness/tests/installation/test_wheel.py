@@ -74,6 +74,7 @@ def test_builds_state_and_results_go_to_the_user(installed, tmp_path):
     assert runs == installed.work / "runs"
 
 
+@pytest.mark.variant
 def test_other_sources_get_another_cache(installed, tmp_path):
     installed.run("rackspan", "--version", XDG_CACHE_HOME=str(tmp_path))
     added = installed.site / "harness" / "_project" / "kafka-patch" / "patches" / "added.patch"

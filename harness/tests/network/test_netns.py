@@ -76,6 +76,7 @@ def test_delays_change_while_hosts_run(hosts: Hosts) -> None:
     assert {s.racks: s.requested_ms for s in hosts.links.check()} == {"a-b": 6, "a-c": 30, "b-c": 6}
 
 
+@pytest.mark.variant
 def test_a_delay_that_cannot_be_held_is_refused(hosts: Hosts, monkeypatch: pytest.MonkeyPatch) -> None:
     """A link that loses everything never gives the round-trip time that was requested."""
     pauses: list[float] = []

@@ -113,6 +113,7 @@ def run_pytest(folder: Path, tests: str) -> Path:
     return log
 
 
+@pytest.mark.variant
 def test_a_test_that_passes_at_the_second_attempt_is_counted_and_named(
     tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:

@@ -116,6 +116,7 @@ def test_the_default_leaves_second_variants_to_full() -> None:
         assert f"def {test.partition('.')[2]}(self)" in (project_root() / file).read_text(), named
 
 
+@pytest.mark.variant
 def test_variants_are_selected_with_full_only() -> None:
     for full in (False, True):
         commands = {item.name: " ".join(item.stage().command) for item in all_stages(Path("results"), full)}

@@ -29,6 +29,7 @@ def test_clusters_of_the_tests_start_at_the_level_of_the_option(home: Path, tmp_
     assert known["0"] == {"testInvalidFeatureFlag()"}
 
 
+@pytest.mark.variant
 def test_a_level_that_cannot_be_had_is_refused(home: Path, tmp_path: Path) -> None:
     verify = ("verify-stock", "--store", str(tmp_path), FORMATTER)
     folder = str(find("rackspan").home)

@@ -23,6 +23,7 @@ def variants(folder: Path) -> tuple[Variant, Variant]:
     return Variant("stock", find("stock"), tests, folder), Variant("patched", find("rackspan"), tests, folder)
 
 
+@pytest.mark.variant
 def test_what_does_not_end_has_a_second_attempt(tmp_path: Path) -> None:
     stock, patched = variants(tmp_path)
     first, last = verify(stock, patched, [ClassBatch((KERBEROS,), 0.0)], SELECTION, Progress())

@@ -14,6 +14,7 @@ pytestmark = [
 ]
 
 
+@pytest.mark.variant
 def test_packing_the_same_classes_again_gives_the_same_bytes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Under another umask, and without compiling: the classes at hand were made of these inputs."""
     monkeypatch.setattr(compile, "compile_tree", lambda *a, **k: pytest.fail("compiled"))

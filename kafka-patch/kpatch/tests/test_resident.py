@@ -9,6 +9,7 @@ from kpatch import compile, paths, resident
 pytestmark = pytest.mark.skipif(not paths.ARTIFACTS.is_file(), reason="run gradle verifyArtifacts first")
 
 
+@pytest.mark.variant
 def test_a_member_that_was_removed_is_missed(tmp_path: Path) -> None:
     tool = compile.tools()
     base, user = tmp_path / "Base.java", tmp_path / "User.scala"
