@@ -23,7 +23,7 @@ from system_tests.labs import kubernetes_phases as phases
 from system_tests.labs.kubernetes_cluster import Cluster
 from system_tests.labs.kubernetes_lab import FOLDER
 from system_tests.labs.kubernetes_security import secure
-from system_tests.labs.stage import run_child, run_stage
+from system_tests.labs.stage import LabUnavailable, run_child, run_stage
 from system_tests.lib.releases import THIRD, has_release, release
 
 _CHART_TESTS = "harness/tests/distribution/test_chart.py"
@@ -58,12 +58,11 @@ def main() -> int:
     def work(progress: Progress) -> None:
         if not (options.phases or options.attach):
             if not shutil.which("micromamba"):
-                progress.note("skipped: Kubernetes and Helm come from conda-forge, and micromamba is not on PATH")
-                return
+                raise LabUnavailable("Kubernetes and Helm come from conda-forge, and micromamba is not on PATH")
             _test_chart(progress)
         _run_in_lab(names, results, options.attach, progress)
 
-    return run_stage(work)
+    return run_stage(work, results)
 
 
 def _test_chart(progress: Progress) -> None:

@@ -1,4 +1,4 @@
-"""What the programs of the lab stages share: prerequisites, signals, errors and exit codes."""
+"""What the programs of the lab stages share: prerequisites, signals, errors, exit codes and results."""
 
 from __future__ import annotations
 
@@ -6,6 +6,9 @@ import signal
 import subprocess
 import sys
 from collections.abc import Callable, Sequence
+from pathlib import Path
+
+from junitparser import Failure, Skipped, TestCase, TestSuite
 
 from harness.cli.output import ConsoleProgress, announce_end
 from harness.cli.system_packages import BUILD, LAB, install
@@ -16,6 +19,10 @@ from harness.common.progress import Progress
 from harness.lab.sandbox import obstacle
 
 SLOW = 1800  # seconds for a start or a rolling restart on a busy machine
+
+
+class LabUnavailable(Exception):
+    """This machine cannot run the lab, so its stage is skipped."""
 
 
 def expect(holds: object, what: str, observed: object) -> None:
@@ -31,19 +38,31 @@ def run_child(command: Sequence[str], what: str, do: str) -> None:
         raise RackspanError(f"{what} failed", observed=f"exit code {code}", do=do, code=known)
 
 
-def run_stage(work: Callable[[Progress], None]) -> int:
-    """Runs `work` and returns the exit code. A machine that cannot run a lab skips it and says why."""
+def run_stage(work: Callable[[Progress], None], results: Path | None = None) -> int:
+    """Runs `work` and returns the exit code. `results` receives the outcome as one JUnit test case."""
     progress = ConsoleProgress()
-    if reason := obstacle():
-        progress.note(f"skipped: {reason}")
-        return Exit.OK
-    end_on_signals(announce_end)
+    case, code = TestCase("all phases"), Exit.OK
     try:
+        if reason := obstacle():
+            raise LabUnavailable(reason)
+        end_on_signals(announce_end)
         install((*BUILD, LAB), progress)
         work(progress)
+    except LabUnavailable as e:
+        progress.note(f"skipped: {e}")
+        case.result = [Skipped(str(e))]
     except RackspanError as e:
         print(e, file=sys.stderr)
-        return e.code
+        case.result, code = [Failure(e.what)], e.code
     except KeyboardInterrupt:
         return 130
-    return Exit.OK
+    if results:
+        _write_result(case, results)
+    return code
+
+
+def _write_result(case: TestCase, results: Path) -> None:
+    suite = TestSuite(results.name)
+    suite.add_testcase(case)
+    results.mkdir(parents=True, exist_ok=True)
+    suite.write(str(results / "junit.xml"))

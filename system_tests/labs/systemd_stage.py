@@ -45,7 +45,7 @@ def main() -> int:
         for name in options.labs or LABS:
             work(name, options.results.resolve(), progress)
 
-    return run_stage(run_all)
+    return run_stage(run_all, None if options.inside else options.results)
 
 
 def _run_lab(name: str, results: Path, progress: Progress) -> None:
