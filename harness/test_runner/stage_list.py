@@ -94,6 +94,8 @@ LONG_TESTS: dict[str, tuple[str, ...]] = {
 # All of the main job's comparison runs, and claims nothing.
 SHORT = ("--rounds", "2", "--block", "2", "--warmup", "2", "--jvm", "quick")
 CAMPAIGN = 6 * 3600.0  # seconds that a long stage may take on a busy machine
+# These compare timings, or require an ISR that brokers do not keep when they are starved of CPU.
+ALONE = ("differential campaign", "scorecard", "two-site drill", "Kubernetes", "systemd")
 CLEAN_ROOT = "package in a clean root"
 COMPILED = "tool chain and reproducible build"
 EMPTY_MACHINE = "harness.tests.empty_machine"
@@ -125,7 +127,7 @@ class ListedStage:
 
     def stage(self) -> Stage:
         """The stage, to be run."""
-        return Stage(self.name, self.command(), self.results, self.limit)
+        return Stage(self.name, self.command(), self.results, self.limit, alone=self.name in ALONE)
 
 
 def all_stages(folder: Path, full: bool) -> list[ListedStage]:

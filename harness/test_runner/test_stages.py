@@ -40,6 +40,7 @@ class Stage:
     results: Path | None = None
     limit: float = 3600.0
     teardown: float = 120.0
+    alone: bool = False  # Its verdict depends on timing, so no other stage may run beside it.
 
 
 @dataclass(frozen=True)
@@ -61,7 +62,7 @@ def total(results: Sequence[StageResult]) -> Counts:
 def run(stages: Sequence[Stage], logs: Path, progress: Progress, jobs: int = 1, extra: int = 0) -> list[StageResult]:
     """Runs all stages in the order given, the later ones too when one fails; output goes to `logs/<stage>.log`.
 
-    `jobs` run at a time, and up to `extra` more while the processors are idle.
+    `jobs` run at a time, and up to `extra` more while the processors are idle. Those that run alone come last.
 
     A stage without counts is one test; one that ends badly without a failed test of its own has one failure.
     """
@@ -74,7 +75,9 @@ def run(stages: Sequence[Stage], logs: Path, progress: Progress, jobs: int = 1, 
             return _measured_run(stage, logs, progress, running)
 
     with running.threads(jobs + extra) as pool:
-        return [future.result() for future in [pool.submit(admitted, stage) for stage in stages]]
+        together = [pool.submit(admitted, stage) for stage in stages if not stage.alone]
+        results = [future.result() for future in together]
+        return results + [pool.submit(admitted, stage).result() for stage in stages if stage.alone]
 
 
 class _Program:

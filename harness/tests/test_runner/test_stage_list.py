@@ -88,6 +88,11 @@ def test_every_stage_has_a_limit_and_depends_on_paths_that_exist() -> None:
         assert item.covers and all((project_root() / path).exists() for path in item.covers), item.name
 
 
+def test_the_stages_that_run_alone_exist_and_belong_to_full() -> None:
+    long = [item for item in all_stages(Path("results"), True) if item.only_full == "all"]
+    assert {item.name for item in long if item.stage().alone} == set(stage_list.ALONE)
+
+
 def test_every_folder_of_tests_is_in_a_stage() -> None:
     commands = [word for item in all_stages(Path("results"), True) for word in item.stage().command]
     for folder in {p.parent for p in project_root().glob("[!.b]*/**/tests/test_*.py") if "work" not in p.parts}:

@@ -83,6 +83,16 @@ def test_stages_run_side_by_side(tmp_path: Path) -> None:
     assert sorted(reported.notes) == ["a: 1 passed, 0 failed", "b: 1 passed, 0 failed"]
 
 
+def test_a_stage_that_needs_the_machine_runs_alone_after_the_others(tmp_path: Path) -> None:
+    def stage(name: str, alone: bool) -> Stage:
+        mark = f'echo {name} >> "$0"'
+        return Stage(name, ["sh", "-c", f"{mark}; sleep 0.3; {mark}", str(tmp_path / "order")], alone=alone)
+
+    stages = [stage("first", alone=True), stage("second", alone=True), stage("other", alone=False)]
+    assert _counts(stages, tmp_path, Reported(), jobs=3) == Counts(passed=3)
+    assert (tmp_path / "order").read_text().split() == ["other", "other", "first", "first", "second", "second"]
+
+
 def test_an_interrupt_ends_what_runs_and_starts_nothing_more(tmp_path: Path) -> None:
     waits = "import pathlib, sys, os, signal; p = pathlib.Path(sys.argv[1]); p.with_suffix('.new').write_text("
     waits += "str(os.getpid())); p.with_suffix('.new').rename(p); signal.pause()"
