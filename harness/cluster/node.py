@@ -16,6 +16,7 @@ from harness.distribution.locate import Distribution
 from harness.hosts.host import Host, Output, Process, ProcessState, exports
 from harness.spec.topology import Node, Plan
 
+METADATA = "__cluster_metadata-0"  # the folder of the metadata log
 NO_TOOL = 127  # a shell's exit code for a command that is not there
 
 # Variables that a user's shell may hold and a cluster must not inherit.
@@ -51,7 +52,7 @@ class KafkaNode:
         self.jvm = jvm
         self.marker = dict(marker)
         self.data_dir = f"{host.root}/data"
-        self.quorum_state_file = f"{self.data_dir}/__cluster_metadata-0/quorum-state"
+        self.quorum_state_file = f"{self.data_dir}/{METADATA}/quorum-state"
         self.logs_dir = f"{host.root}/logs"
         self.properties_file = f"{host.root}/server.properties"
         self.pid_file = f"{host.root}/pid"

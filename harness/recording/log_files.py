@@ -8,9 +8,10 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Literal
 
+from harness.cluster.node import METADATA as METADATA
+
 Tail = Literal["none", "torn", "zeros"]
 
-METADATA = "__cluster_metadata-0"
 _HEAD = struct.Struct(
     ">qii b i h i"
 )  # base offset, length, leader epoch, magic, checksum, attributes, last offset delta

@@ -1,8 +1,8 @@
-"""Counts and times of tests, read from JUnit XML files."""
+"""JUnit XML files: the counts and times of their tests, and the file of a stage without a test framework."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from xml.etree.ElementTree import ParseError
@@ -48,6 +48,14 @@ def times(folder: Path, since: float = 0.0) -> list[CaseTime]:
         for case in suite
         if isinstance(case, TestCase)
     ]
+
+
+def write_cases(folder: Path, title: str, cases: Iterable[TestCase]) -> None:
+    """Writes the cases to `junit.xml` in the folder, where `count` and `times` find them."""
+    suite = TestSuite(title)
+    suite.add_testcases(list(cases))
+    folder.mkdir(parents=True, exist_ok=True)
+    suite.write(str(folder / "junit.xml"))
 
 
 def _suites(folder: Path, since: float) -> Iterator[TestSuite]:

@@ -19,12 +19,13 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-from junitparser import Failure, JUnitXml, TestCase, TestSuite
+from junitparser import Failure, TestCase
 
 from harness.common.errors import Exit, RackspanError
 from harness.common.paths import project_root
 from harness.common.process_tree import end_on_signals
 from harness.test_runner.stage_list import SHORT
+from harness.test_runner.test_counts import write_cases
 from harness.tests.support.machine_root import MachineRoot, Ran, make_root
 
 COMMANDS = ("./rackspan test", f"./rackspan run {' '.join(SHORT)}")
@@ -38,12 +39,13 @@ class Steps:
 
     def __init__(self, results: Path, title: str = "empty machine") -> None:
         self.results = results
-        self.suite = TestSuite(title)
+        self.title = title
+        self.cases: list[TestCase] = []
 
     @contextmanager
     def step(self, name: str) -> Iterator[Path]:
         """Gives the file for the step's output; a RackspanError in the block is the step's failure."""
-        case = TestCase(name, self.suite.name.replace(" ", "_"))
+        case = TestCase(name, self.title.replace(" ", "_"))
         log = self.results / f"{re.sub('[^a-z0-9]+', '-', name.lower()).strip('-')[:80]}.log"
         print(f"{name} ...", flush=True)
         begin = time.monotonic()
@@ -56,15 +58,9 @@ class Steps:
             raise
         finally:
             case.time = time.monotonic() - begin
-            self.suite.add_testcase(case)
-            self.write()
+            self.cases.append(case)
+            write_cases(self.results, self.title, self.cases)
         print(f"{name}: passed ({case.time:.0f} s)", flush=True)
-
-    def write(self) -> None:
-        """Writes what is known by now."""
-        found = JUnitXml(self.suite.name)
-        found.add_testsuite(self.suite)
-        found.write(str(self.results / "junit.xml"))
 
 
 def try_as(user: str, machine: MachineRoot, commands: Sequence[str], steps: Steps, seconds: float) -> int:

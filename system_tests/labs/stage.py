@@ -8,7 +8,7 @@ import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from junitparser import Failure, Skipped, TestCase, TestSuite
+from junitparser import Failure, Skipped, TestCase
 
 from harness.cli.output import ConsoleProgress, announce_end
 from harness.cli.system_packages import BUILD, LAB, install
@@ -17,6 +17,7 @@ from harness.common.paths import project_root
 from harness.common.process_tree import end_on_signals, end_with_parent
 from harness.common.progress import Progress
 from harness.lab.sandbox import obstacle
+from harness.test_runner.test_counts import write_cases
 
 SLOW = 1800  # seconds for a start or a rolling restart on a busy machine
 
@@ -57,12 +58,5 @@ def run_stage(work: Callable[[Progress], None], results: Path | None = None) -> 
     except KeyboardInterrupt:
         return 130
     if results:
-        _write_result(case, results)
+        write_cases(results, results.name, [case])
     return code
-
-
-def _write_result(case: TestCase, results: Path) -> None:
-    suite = TestSuite(results.name)
-    suite.add_testcase(case)
-    results.mkdir(parents=True, exist_ok=True)
-    suite.write(str(results / "junit.xml"))
