@@ -30,6 +30,7 @@ def _failed(run: RunFolder) -> list[dict[str, Any]]:
     return [event["data"] for event in read_events(run.path) if event["name"] == "observer-failed"]
 
 
+@pytest.mark.cluster
 def test_records_that_an_error_kept_from_the_observer_are_read_again(
     shared: KafkaCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -58,6 +59,7 @@ def test_records_that_an_error_kept_from_the_observer_are_read_again(
     assert kept and _offsets(run) == list(range(RECORDS))
 
 
+@pytest.mark.cluster
 def test_a_client_that_receives_nothing_is_replaced_and_the_end_is_waited_for(
     shared: KafkaCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -97,6 +99,7 @@ def test_an_observer_that_never_reached_a_broker_is_noted(tmp_path: Path, monkey
     assert failed["error"].startswith("WaitTimeout: gave up waiting for the observer of observed to catch up after")
 
 
+@pytest.mark.cluster
 def test_the_observer_waits_for_a_high_watermark_at_the_end_of_the_log(
     shared: KafkaCluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

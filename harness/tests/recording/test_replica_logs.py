@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 import pyarrow.parquet as pq
+import pytest
 from confluent_kafka import Producer
 
 from harness.admin.topics import Topics
@@ -16,6 +17,7 @@ from harness.run_folder.run_folder import RunFolder
 RECORDS = 5
 
 
+@pytest.mark.cluster
 def test_a_replica_that_differs_in_one_byte_is_filed_with_it(shared: KafkaCluster, tmp_path: Path) -> None:
     Topics(shared.bootstrap).create("one-byte", [[1, 2, 3]])
     shared.wait_in_sync()

@@ -318,6 +318,7 @@ def test_what_fails_beside_others_on_patched_as_listed_is_not_run_alone(
     assert ran == [("stock", both), ("rackspan", both), ("stock", ["x.A"]), ("stock", ["x.B"]), ("rackspan", ["x.B"])]
 
 
+@pytest.mark.variant
 def test_no_such_class(home: Path) -> None:
     ran = rackspan("verify-stock", "NoSuchTest", home=home, seconds=900)
     assert ran.returncode == Exit.USAGE and "test class not found" in ran.stderr
