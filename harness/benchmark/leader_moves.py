@@ -1,4 +1,4 @@
-"""Leaders that change during a benchmark on an existing cluster, which then compares brokers as well as modes."""
+"""Leaders that change during a benchmark, which then compares brokers as well as modes."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ _NAMED = 5
 class LeaderMoves:
     """Compares the leaders after each block with those before it. `read` returns nothing if they are unknown."""
 
-    def __init__(self, read: Callable[[], dict[str, list[int]]], prefix: str) -> None:
+    def __init__(self, read: Callable[[], dict[str, list[int]]], prefix: str = "") -> None:
         self._read = read
         self._prefix = prefix
         self._leaders = read()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from itertools import cycle, islice
@@ -104,6 +105,18 @@ class ModeRun(ModeClients):
     def _pids_of(self, nodes: str) -> list[int]:
         processes = [node.look()[0] for node in self.cluster.select(nodes)]
         return [process.pid for process in processes if process is not None]
+
+
+def current_leaders(mode_runs: Sequence[ModeRun]) -> dict[str, list[int]]:
+    """The leader of each partition by topic, or nothing if a cluster does not respond."""
+    leaders: dict[str, list[int]] = {}
+    try:
+        for mode_run in mode_runs:
+            mode_run.cluster.backend.enter()
+            leaders |= {topic: mode_run.topics.leaders(topic) for topic in mode_run.mode.topics}
+    except KafkaException:
+        return {}
+    return leaders
 
 
 def start_mode(

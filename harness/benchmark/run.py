@@ -14,8 +14,9 @@ from harness.benchmark import changed_settings
 from harness.benchmark.calm import wait_until_calm
 from harness.benchmark.cpu_usage import CpuTicks
 from harness.benchmark.earlier_runs import earlier_runs
+from harness.benchmark.leader_moves import LeaderMoves
 from harness.benchmark.load_clients import load_clients, priority
-from harness.benchmark.mode_run import ModeClients, ModeRun, start_mode
+from harness.benchmark.mode_run import ModeClients, ModeRun, current_leaders, start_mode
 from harness.benchmark.modes import ClusterKey, Mode
 from harness.benchmark.plan import fault_first, planned, take_turns, warmups
 from harness.benchmark.stalls import stall_seed, stalled
@@ -85,7 +86,9 @@ def run_bench(
             mode_runs = [start_mode(workload, m, clusters[m.cluster_key], load, seed, tuner) for m in workload.modes]
             for cluster in clusters.values():
                 cluster.wait_in_sync()
-        measure(run, workload, mode_runs, seed, progress)
+        moves = LeaderMoves(lambda: current_leaders(mode_runs))
+        measure(run, workload, mode_runs, seed, progress, moves.check)
+        run.update(spec=run.manifest["spec"] | {"warnings": [*warnings, *moves.warnings()]})
         with progress.step("clients stopped"):
             load.stop()
         if workload.oracle:

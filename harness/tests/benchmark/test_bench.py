@@ -10,8 +10,9 @@ import pytest
 import yaml
 from typer.testing import CliRunner
 
+from harness.admin.reassignment import lead, reassign
 from harness.benchmark import workload
-from harness.benchmark.run import run_bench
+from harness.benchmark.run import measure, run_bench
 from harness.cli import report
 from harness.cli.app import app
 from harness.cli.report import Analysis
@@ -21,6 +22,7 @@ from harness.common.errors import Exit, RackspanError
 from harness.network import link_measurement
 from harness.network.netns_support import attempt
 from harness.run_folder import run_folder
+from harness.spec.profiles import TIMEOUTS_ONLY
 from harness.tests.support.commands import rackspan
 from harness.tests.support.notes import Notes
 
@@ -131,6 +133,23 @@ def test_a_background_producer_causes_swaps_that_are_counted_by_mode(home: Path,
     own, beside, without = (row["swaps"] for row in run["bench"]["swaps"])
     assert own > 0 and beside > 0 and without == 0
     assert all(b["records"] < 1.5 * 150 * b["seconds"] for b in run["bench"]["blocks"]), "one producer is measured"
+
+
+@pytest.mark.cluster
+@pytest.mark.variant
+def test_a_leader_that_moves_is_named_in_the_warnings(home, tmp_path, monkeypatch):
+    def measure_after_a_move(run, planned, mode_runs, *others):
+        reassign(mode_runs[0].cluster, "all", {0: [2, 1, 3]})
+        lead(mode_runs[0].cluster, "all", [0])
+        measure(run, planned, mode_runs, *others)
+
+    monkeypatch.setattr("harness.benchmark.run.measure", measure_after_a_move)
+    quiet = SMALL | {"fault": None, "oracle": False, "blocks": {"rounds": 1, "seconds": 1, "settle": 0.5, "warmup": 1}}
+    quiet["cluster"] = SMALL["cluster"] | {"broker": TIMEOUTS_ONLY}  # No other leader moves on a busy machine.
+    folder = run_bench(tmp_path / "runs", workload.checked(quiet, "a test"))
+    assert run_folder.read_manifest(folder)["spec"]["warnings"] == [
+        "1 leader(s) moved during the run, which affects latency: all-0 from broker 1 to broker 2 in round 1."
+    ]
 
 
 def _into_a_document(folder: Path, run: str, monkeypatch: pytest.MonkeyPatch) -> None:
