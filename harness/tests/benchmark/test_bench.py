@@ -10,7 +10,6 @@ import pytest
 import yaml
 from typer.testing import CliRunner
 
-from harness.admin.reassignment import lead, reassign
 from harness.benchmark import workload
 from harness.benchmark.run import measure, run_bench
 from harness.cli import report
@@ -19,6 +18,7 @@ from harness.cli.report import Analysis
 from harness.cli.run import compare
 from harness.cluster import cluster_folders
 from harness.common.errors import Exit, RackspanError
+from harness.faults.partitions import leaders_moved
 from harness.network import link_measurement
 from harness.network.netns_support import attempt
 from harness.run_folder import run_folder
@@ -139,9 +139,8 @@ def test_a_background_producer_causes_swaps_that_are_counted_by_mode(home: Path,
 @pytest.mark.variant
 def test_a_leader_that_moves_is_named_in_the_warnings(home, tmp_path, monkeypatch):
     def measure_after_a_move(run, planned, mode_runs, *others):
-        reassign(mode_runs[0].cluster, "all", {0: [2, 1, 3]})
-        lead(mode_runs[0].cluster, "all", [0])
-        measure(run, planned, mode_runs, *others)
+        with leaders_moved(mode_runs[0].cluster, "all", "b1"):
+            measure(run, planned, mode_runs, *others)
 
     monkeypatch.setattr("harness.benchmark.run.measure", measure_after_a_move)
     quiet = SMALL | {"fault": None, "oracle": False, "blocks": {"rounds": 1, "seconds": 1, "settle": 0.5, "warmup": 1}}
