@@ -147,11 +147,6 @@ class Topics:
         found = self._client().list_topics(topic, timeout=SECONDS).topics[topic]
         return min(len(p.isrs) for p in found.partitions.values())
 
-    def leaders(self, topic: str) -> list[int]:
-        """The leader of each partition, or -1 where there is none. Raises KafkaException."""
-        partitions = self._client().list_topics(topic, timeout=SECONDS).topics[topic].partitions
-        return [partitions[number].leader for number in sorted(partitions)]
-
     def _client(self) -> AdminClient:
         # A new one each time: a client continues asking the broker that was its "controller" when that broker is down.
         return AdminClient({"bootstrap.servers": self._bootstrap, "log_level": 0})

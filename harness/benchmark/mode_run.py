@@ -109,13 +109,15 @@ class ModeRun(ModeClients):
 
 def current_leaders(mode_runs: Sequence[ModeRun]) -> dict[str, list[int]]:
     """The leader of each partition by topic, or nothing if a cluster does not respond."""
-    leaders: dict[str, list[int]] = {}
+    clusters = {mode_run.mode.cluster_key: mode_run.cluster for mode_run in mode_runs}
     try:
-        for mode_run in mode_runs:
-            mode_run.cluster.backend.enter()
-            leaders |= {topic: mode_run.topics.leaders(topic) for topic in mode_run.mode.topics}
-    except KafkaException:
+        partitions = [partition for cluster in clusters.values() for partition in cluster.view().partitions]
+    except RackspanError:
         return {}
+    leaders: dict[str, list[int]] = {topic: [] for mode_run in mode_runs for topic in mode_run.mode.topics}
+    for partition in sorted(partitions, key=lambda each: each.partition):
+        if partition.topic in leaders:
+            leaders[partition.topic].append(partition.leader)
     return leaders
 
 
