@@ -127,6 +127,45 @@ final class IsolationTest {
     }
 
     @Test
+    void aSlowLeaderThatFollowsNothingStays() {
+        cluster = new TimedCluster("abc", List.of(List.of(1, 2, 3)));
+        for (int stall = 0; stall < 3; stall++) {
+            cluster.broker(1).answers = false;
+            assertElectedAfter(9000);
+            cluster.broker(1).answers = true;
+            assertElectedAfter(1000);
+        }
+    }
+
+    /** This is also how a cut looks behind a proxy. */
+    @Test
+    void aLeaderThatOnlyAcceptsConnectionsIsReplacedLater() {
+        cluster = new TimedCluster("abc", List.of(List.of(1, 2, 3)));
+        cluster.broker(1).answers = false;
+        assertElectedAfter(11_000, 2);
+    }
+
+    @Test
+    void aSlowLeaderThatIsThenCutOffIsReplaced() {
+        cluster = new TimedCluster("abc", List.of(List.of(1, 2, 3)));
+        cluster.broker(1).answers = false;
+        assertElectedAfter(3000);
+        cluster.cut(List.of(1), List.of(2, 3));
+        assertElectedAfter(4000, 2);
+    }
+
+    @Test
+    void aShortCutDoesNotCountAgainstALeaderThatIsSlowLater() {
+        cluster = new TimedCluster("abc", List.of(List.of(1, 2, 3)));
+        cluster.cut(List.of(1), List.of(2, 3));
+        cluster.run(1000);
+        cluster.heal();
+        cluster.run(LONG_MS);
+        cluster.broker(1).answers = false;
+        assertElectedAfter(9000);
+    }
+
+    @Test
     void aLeaderThatResumesAfterAPauseStays() {
         cluster = new TimedCluster("abc", List.of(List.of(1, 2, 3)));
         cluster.takeOver(new FailoverSettings(false, true, 1000));

@@ -9,6 +9,7 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.util.MockScheduler;
 
 import io.rackspan.common.FailoverSettings;
 import io.rackspan.contact.ContactReporter;
@@ -20,12 +21,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /** One incarnation of a broker in a {@link TimedCluster}: its real contact reports, and its idle fetchers. */
 final class TimedBroker implements AutoCloseable {
 
     private static final int FETCH_WAIT_MS = 500;
+    private static final int HANDSHAKE_TIMEOUT_MS = 1000;
 
     final int id;
     final long epoch;
@@ -39,6 +42,7 @@ final class TimedBroker implements AutoCloseable {
 
     private final ContactReporter reporter;
     private final Time time;
+    private final MockScheduler timeouts;
     /** When the waiting fetch reached each leader; null until it has. */
     private final Map<Integer, Long> arrivedMs = new HashMap<>();
     private MetadataImage image = MetadataImage.EMPTY;
@@ -48,6 +52,7 @@ final class TimedBroker implements AutoCloseable {
         this.id = id;
         this.epoch = epoch;
         this.time = time;
+        this.timeouts = new MockScheduler(time);
         this.contacts = new PeerContacts(time);
         this.timer = new SteppedTimer(time);
         this.reporter = timer.reporter(id, settings, FETCH_WAIT_MS, contacts);
@@ -79,6 +84,7 @@ final class TimedBroker implements AutoCloseable {
     }
 
     void fetch(TimedCluster cluster) {
+        timeouts.tick();
         Set<Integer> leaders = image.topics().topicsById().values().stream()
             .flatMap(topic -> topic.partitions().values().stream())
             .filter(partition -> partition.hasLeader() && partition.leader != id)
@@ -91,6 +97,7 @@ final class TimedBroker implements AutoCloseable {
     }
 
     private void fetch(TimedCluster cluster, TimedBroker leader) {
+        contacts.peer(leader.id).probeWith(() -> handshake(cluster, leader.id));
         contacts.peer(leader.id).asked();
         Long arrived = arrivedMs.get(leader.id);
         if (arrived == null) {
@@ -104,6 +111,15 @@ final class TimedBroker implements AutoCloseable {
             contacts.peer(leader.id).answered();
             arrivedMs.put(leader.id, null);
         }
+    }
+
+    private CompletableFuture<Boolean> handshake(TimedCluster cluster, int leader) {
+        if (cluster.delivers(id, leader) && cluster.delivers(leader, id)) {
+            return CompletableFuture.completedFuture(true);
+        }
+        CompletableFuture<Boolean> result = new CompletableFuture<>();
+        timeouts.scheduleOnce("handshake", () -> result.complete(false), HANDSHAKE_TIMEOUT_MS);
+        return result;
     }
 
     @Override

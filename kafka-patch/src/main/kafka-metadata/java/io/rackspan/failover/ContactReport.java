@@ -24,7 +24,8 @@ public record ContactReport(FailoverSettings settings, List<Contact> contacts) {
 
     /**
      * @param silentMs     the time since a fetch request or response last arrived from that broker
-     * @param unansweredMs how long the reporter's own fetches to it have had no response; 0 if there are none
+     * @param unansweredMs how long the reporter's own fetches to it have had no response; 0 if there are none, or if
+     *                     that broker may only be busy
      */
     public record Contact(int broker, long brokerEpoch, int silentMs, int unansweredMs) {
 

@@ -106,7 +106,7 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
 
     /**
      * True if a follower's fetches do not get through to a leader that was running all the while. A leader that is
-     * merely slow to respond is still heard through its own fetches.
+     * merely slow to respond is still heard through its own fetches, or accepts the follower's connections.
      */
     public boolean isCutOff(int follower, int leader) {
         return isCutOffEvenIfExcused(follower, leader) && silentMs(follower, leader) > 0;

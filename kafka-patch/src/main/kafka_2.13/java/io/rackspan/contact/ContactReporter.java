@@ -115,6 +115,21 @@ public final class ContactReporter implements MetadataPublisher {
                 timer.schedule(this::beat, delayMs, TimeUnit.MILLISECONDS);
             }
         }
+        if (settings.handsOver()) {
+            probeLinks();
+        }
+    }
+
+    private void probeLinks() {
+        partners.current().forEach((broker, partner) -> {
+            PeerContacts.Peer peer = contacts.peer(broker);
+            peer.link().update(waitMs(peer, partner), time.hiResClockMs());
+        });
+    }
+
+    /** How long a fetch has been unanswered while the partner was silent. */
+    private int waitMs(PeerContacts.Peer peer, FetchPartners.Partner partner) {
+        return reported(Math.min(peer.unansweredMs(), peer.silentMs(partner.sinceMs())));
     }
 
     private void updateBlackouts() {
@@ -152,8 +167,9 @@ public final class ContactReporter implements MetadataPublisher {
             List<ContactReport.Contact> found = new ArrayList<>();
             partners.current().forEach((broker, partner) -> {
                 PeerContacts.Peer peer = contacts.peer(broker);
+                boolean isUnreachable = peer.link().confirms(waitMs(peer, partner), time.hiResClockMs());
                 found.add(new ContactReport.Contact(broker, partner.brokerEpoch(),
-                    reported(peer.silentMs(partner.sinceMs())), reported(peer.unansweredMs())));
+                    reported(peer.silentMs(partner.sinceMs())), isUnreachable ? reported(peer.unansweredMs()) : 0));
             });
             // This comes second, so that a report never shows the end of a blackout without its excuses.
             updateBlackouts();

@@ -4,9 +4,11 @@ package io.rackspan.contact;
 import org.apache.kafka.common.utils.Time;
 
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
-/** When this broker last received fetch traffic from each other broker. Thread-safe, and without locks. */
+/** When this broker last received fetch traffic from each other broker. Thread-safe. A fetch takes no lock. */
 public final class PeerContacts {
 
     private static final long NEVER = Long.MIN_VALUE;
@@ -14,9 +16,15 @@ public final class PeerContacts {
     /** One other broker. */
     public final class Peer {
 
+        private final LinkProbe link = new LinkProbe();
         private volatile long heardMs = NEVER;
         private volatile long askedMs = NEVER;
         private volatile boolean hasFailed;
+
+        /** @param handshake starts to find out whether the broker accepts a connection */
+        public void probeWith(Supplier<CompletableFuture<Boolean>> handshake) {
+            link.use(handshake);
+        }
 
         /** A fetcher is about to wait for a response. Failed attempts add up until one is answered. */
         public void asked() {
@@ -45,6 +53,10 @@ public final class PeerContacts {
         public void abandoned() {
             askedMs = NEVER;
             hasFailed = false;
+        }
+
+        LinkProbe link() {
+            return link;
         }
 
         long heardMs() {

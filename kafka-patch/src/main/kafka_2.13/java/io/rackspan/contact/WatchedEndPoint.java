@@ -12,6 +12,7 @@ import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.common.MetadataVersion;
 
+import io.rackspan.network.Handshakes;
 import io.rackspan.replication.StreamConnection;
 import io.rackspan.replication.StreamingEndPoint;
 
@@ -32,6 +33,7 @@ public final class WatchedEndPoint extends StreamingEndPoint {
         // Kafka's tests pass a mocked replica manager, which has no contacts.
         this.leader = Objects.requireNonNullElseGet(replicas.peerContacts(), () -> new PeerContacts(Time.SYSTEM))
             .peer(connection.brokerEndPoint().id());
+        leader.probeWith(new Handshakes(connection.brokerEndPoint())::succeed);
         connection.receipts().onSlowBytes(() -> {
             leader.heard();
             replicas.stallWatch().foundNarrow(connection.brokerEndPoint().id());

@@ -24,18 +24,20 @@ import org.apache.kafka.test.TestUtils;
 
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
  * Six brokers behind a client's selector, in simulated time: 1 and 2 in rack a, 3 and 4 in rack b, 5 and 6 in rack c.
- * They answer ApiVersions and Metadata requests. Any other request stays unanswered and blocks its connection.
+ * They answer ApiVersions and Metadata requests. Any other request blocks its connection until a test answers it.
  */
 final class SimulatedBrokers implements Selectable {
 
@@ -60,7 +62,8 @@ final class SimulatedBrokers implements Selectable {
     private final Time time;
     private final Map<Integer, MetadataResponse> frozen = new HashMap<>();
     private final Set<String> connecting = new HashSet<>();
-    private final Set<String> blocked = new HashSet<>();
+    private final Map<String, Queue<RequestHeader>> unanswered = new HashMap<>();
+    private final List<NetworkReceive> late = new ArrayList<>();
     private final List<NetworkSend> queued = new ArrayList<>();
     private final List<NetworkSend> sent = new ArrayList<>();
     private final List<NetworkReceive> received = new ArrayList<>();
@@ -120,7 +123,9 @@ final class SimulatedBrokers implements Selectable {
         connected.forEach(connecting::remove);
         queued.forEach(this::deliver);
         queued.clear();
-        time.sleep(sent.isEmpty() && connected.isEmpty() ? Math.max(1, timeout) : 1);
+        received.addAll(late);
+        late.clear();
+        time.sleep(sent.isEmpty() && received.isEmpty() && connected.isEmpty() ? Math.max(1, timeout) : 1);
     }
 
     private void deliver(NetworkSend send) {
@@ -135,13 +140,22 @@ final class SimulatedBrokers implements Selectable {
             askedForMetadata.add(broker);
             response = frozen.getOrDefault(broker, metadata());
         }
-        if (response == null || dark.contains(broker)) {
-            blocked.add(id);
+        Queue<RequestHeader> waiting = unanswered.computeIfAbsent(id, key -> new ArrayDeque<>());
+        if (response == null || dark.contains(broker) || !waiting.isEmpty()) {
+            waiting.add(header);
+        } else {
+            received.add(serialize(id, header, response));
         }
-        if (!blocked.contains(id)) {
-            received.add(new NetworkReceive(id,
-                RequestTestUtils.serializeResponseWithHeader(response, header.apiVersion(), header.correlationId())));
-        }
+    }
+
+    void answerOldest(int broker, AbstractResponse response) {
+        String id = node(broker).idString();
+        late.add(serialize(id, unanswered.get(id).remove(), response));
+    }
+
+    private static NetworkReceive serialize(String id, RequestHeader header, AbstractResponse response) {
+        return new NetworkReceive(id,
+            RequestTestUtils.serializeResponseWithHeader(response, header.apiVersion(), header.correlationId()));
     }
 
     @Override
@@ -157,7 +171,7 @@ final class SimulatedBrokers implements Selectable {
     public void close(String id) {
         open.remove(id);
         connecting.remove(id);
-        blocked.remove(id);
+        unanswered.remove(id);
         queued.removeIf(send -> send.destinationId().equals(id));
     }
 

@@ -124,6 +124,10 @@ final class MetadataProbes {
         List<Node> brokers = new ArrayList<>(metadata.fetch().nodes());
         Set<String> stalledRacks = brokers.stream().filter(node -> stalledBrokers.contains(node.id())).map(Node::rack)
             .collect(Collectors.toSet());
+        if (stalledBrokers.size() == 1 && brokers.size() > 1) {
+            // It is unreachable or overloaded. Of several, one may only be waiting for another.
+            brokers.removeIf(node -> stalledBrokers.contains(node.id()));
+        }
         // Among equal candidates, different clients choose different brokers.
         Collections.shuffle(brokers);
         return brokers.stream()

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 /**
  * Finds the connections that a producer or consumer should close without waiting for request.timeout.ms.
  *
- * <p>A broker that loses its power or network resets no connection. While a connection is stalled, {@link
+ * <p>A broker that loses its power or network resets no connection. While a connection is silent, {@link
  * MetadataProbes} refreshes the metadata from other brokers. Silence alone never closes a connection: the metadata must
  * show that a waiting partition has another leader, or that the broker is fenced. The second rule also covers
  * coordinators and fetches from followers.
@@ -40,8 +40,8 @@ import java.util.stream.Collectors;
 final class UnreachableLeaders {
 
     /**
-     * A connection is stalled after this time without a response, in addition to the time that the broker may hold the
-     * request.
+     * A connection is stalled if a request is unanswered for this time, in addition to the time that the broker may
+     * hold it.
      */
     static final long STALL_MS = 1_000;
 
@@ -66,6 +66,7 @@ final class UnreachableLeaders {
     private final Map<Integer, Long> replacedAtMs = new HashMap<>();
     /** Every broker that the metadata has listed, including those that are fenced now. */
     private final Set<Integer> knownBrokers = new HashSet<>();
+    private final Map<String, ResponsePace> paces = new HashMap<>();
     /** The topics whose min.insync.racks is above 1. */
     private Set<String> coveredTopics = Set.of();
     private Cluster cluster = Cluster.empty();
@@ -93,7 +94,7 @@ final class UnreachableLeaders {
         return Math.max(0, Math.min(CHECK_INTERVAL_MS, lastCheckMs + CHECK_INTERVAL_MS - now));
     }
 
-    /** Returns the ids of the connections to close as timed out, and requests metadata if others are stalled. */
+    /** Returns the ids of the connections to close as timed out, and requests metadata if others are silent. */
     List<String> connectionsToClose(long now) {
         probes.sendOnReadyConnections(now);
         if (cluster != metadata.fetch()) {
@@ -108,13 +109,13 @@ final class UnreachableLeaders {
         long stalledSinceMs = now;
         for (Wait wait : stalledConnections(now)) {
             String reason = probes.isLevelReached() && isSafeToCancel(wait) ? reasonToLeave(wait) : null;
-            if (reason == null) {
-                stalledBrokers.add(wait.broker);
-                stalledSinceMs = Math.min(stalledSinceMs, wait.sinceMs);
-            } else {
+            if (reason != null) {
                 log.info("Disconnecting from node {} after {} ms without a response, because {}.", wait.connection,
                     now - wait.sinceMs, reason);
                 toClose.add(wait.connection);
+            } else if (needsProbes(wait)) {
+                stalledBrokers.add(wait.broker);
+                stalledSinceMs = Math.min(stalledSinceMs, wait.sinceMs);
             }
         }
         if (stalledBrokers.isEmpty()) {
@@ -160,8 +161,12 @@ final class UnreachableLeaders {
         for (Map.Entry<String, Deque<InFlightRequest>> entry : inFlightRequests.byNode().entrySet()) {
             InFlightRequest oldest = entry.getValue().peekLast();
             if (oldest != null) {
-                waits.add(new Wait(entry.getKey(), oldest.sendTimeMs, oldest.throttleTimeMs() + holdTimeMs(oldest),
-                    entry.getValue()));
+                String connection = entry.getKey();
+                long holdTimeMs = oldest.throttleTimeMs() + holdTimeMs(oldest);
+                paces.computeIfAbsent(connection, id -> new ResponsePace()).observe(
+                    connectionStates.lastConnectAttemptMs(connection), oldest.header.correlationId(), oldest.sendTimeMs,
+                    holdTimeMs, now);
+                waits.add(new Wait(connection, oldest.sendTimeMs, holdTimeMs, entry.getValue()));
             }
         }
         waits.removeIf(wait -> !isStalled(wait, now) || !isCovered(wait));
@@ -190,6 +195,12 @@ final class UnreachableLeaders {
         }
         boolean listed = cluster.nodeById(wait.broker) != null;
         return now - wait.sinceMs >= (listed ? STALL_MS + wait.holdTimeMs : CHECK_INTERVAL_MS);
+    }
+
+    /** False if a listed broker is only slow. */
+    private boolean needsProbes(Wait wait) {
+        return wait.requests.isEmpty() || cluster.nodeById(wait.broker) == null ||
+            paces.get(wait.connection).isSilentFor(STALL_MS);
     }
 
     /** False if the connection waits only for writes to topics that require a single rack. */
