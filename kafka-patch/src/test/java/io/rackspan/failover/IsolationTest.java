@@ -137,6 +137,37 @@ final class IsolationTest {
         }
     }
 
+    @Test
+    void aSwampedLeaderStaysWhileItsQueueDrains() {
+        cluster = new TimedCluster("abc", List.of(List.of(1, 2, 3)));
+        cluster.broker(1).answers = false;
+        cluster.broker(1).isSwamped = true;
+        assertElectedAfter(3500);
+        cluster.broker(1).isSwamped = false;
+        assertElectedAfter(5500);
+    }
+
+    @Test
+    void aSwampedLeaderThatIsCutOffIsReplacedLater() {
+        cluster = new TimedCluster("aabc", ALL);
+        cluster.broker(1).isSwamped = true;
+        isolateRackA();
+        assertElectedAfter(9000);
+        assertElectedAfter(2000, 3);
+    }
+
+    @Test
+    void swampedFollowersAndAnEarlierQueueDelayNothing() {
+        cluster = new TimedCluster("aabc", ALL);
+        cluster.broker(1).isSwamped = true;
+        cluster.run(1000);
+        cluster.broker(1).isSwamped = false;
+        cluster.broker(4).isSwamped = true;
+        cluster.run(3000);
+        isolateRackA();
+        assertElectedAfter(DETECTION_MS, 3);
+    }
+
     /** This is also how a cut looks behind a proxy. */
     @Test
     void aLeaderThatOnlyAcceptsConnectionsIsReplacedLater() {

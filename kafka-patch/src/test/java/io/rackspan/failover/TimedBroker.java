@@ -29,6 +29,7 @@ final class TimedBroker implements AutoCloseable {
 
     private static final int FETCH_WAIT_MS = 500;
     private static final int HANDSHAKE_TIMEOUT_MS = 1000;
+    private static final int QUEUE_CAPACITY = 500;
 
     final int id;
     final long epoch;
@@ -38,6 +39,8 @@ final class TimedBroker implements AutoCloseable {
     boolean runs = true;
     /** False while the broker answers no fetch, although it sends heartbeats and fetches. */
     boolean answers = true;
+    /** True while its request queue and its listen backlog are full. */
+    boolean isSwamped;
     long lastHeartbeatMs;
 
     private final ContactReporter reporter;
@@ -56,6 +59,7 @@ final class TimedBroker implements AutoCloseable {
         this.contacts = new PeerContacts(time);
         this.timer = new SteppedTimer(time);
         this.reporter = timer.reporter(id, settings, FETCH_WAIT_MS, contacts);
+        reporter.watchRequestQueue(() -> isSwamped ? QUEUE_CAPACITY : QUEUE_CAPACITY / 2, QUEUE_CAPACITY);
     }
 
     static Uuid directory(int id) {
@@ -114,7 +118,7 @@ final class TimedBroker implements AutoCloseable {
     }
 
     private CompletableFuture<Boolean> handshake(TimedCluster cluster, int leader) {
-        if (cluster.delivers(id, leader) && cluster.delivers(leader, id)) {
+        if (cluster.delivers(id, leader) && cluster.delivers(leader, id) && !cluster.broker(leader).isSwamped) {
             return CompletableFuture.completedFuture(true);
         }
         CompletableFuture<Boolean> result = new CompletableFuture<>();

@@ -6,16 +6,24 @@ import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import io.rackspan.common.FailoverSettings;
 import io.rackspan.protocol.TaggedField;
 
+import java.io.DataInput;
+import java.io.EOFException;
+import java.io.IOException;
 import java.util.List;
 
 /**
  * What a broker knows about the brokers in other racks with which it exchanges fetches. It travels in a tagged field of
- * the heartbeat: the settings and then the list of contacts, each in the order of its components.
+ * the heartbeat, with all components in their order.
+ *
+ * @param isBusy true if the broker's request queue has recently been so long that it may not accept connections
  */
-public record ContactReport(FailoverSettings settings, List<Contact> contacts) {
+public record ContactReport(FailoverSettings settings, List<Contact> contacts, boolean isBusy) {
 
     /** The time between the heartbeats of a broker that reports. */
     public static final long PERIOD_MS = 250;
+
+    /** How long a leader that may only be busy can leave fetches unanswered. */
+    public static final long BUSY_LIMIT_MS = 10_000;
 
     /** Stands for a heartbeat without the field. */
     public static final ContactReport NONE = new ContactReport(FailoverSettings.OFF, List.of());
@@ -35,11 +43,24 @@ public record ContactReport(FailoverSettings settings, List<Contact> contacts) {
         }
     }
 
+    public ContactReport(FailoverSettings settings, List<Contact> contacts) {
+        this(settings, contacts, false);
+    }
+
     public static ContactReport in(BrokerHeartbeatRequestData heartbeat) {
         return FIELD.read(heartbeat, NONE, in -> new ContactReport(
             new FailoverSettings(in.readBoolean(), in.readBoolean(), in.readInt()),
             TaggedField.readList(in, each ->
-                new Contact(each.readInt(), each.readLong(), each.readInt(), each.readInt()))));
+                new Contact(each.readInt(), each.readLong(), each.readInt(), each.readInt())),
+            readBusy(in)));
+    }
+
+    private static boolean readBusy(DataInput in) throws IOException {
+        try {
+            return in.readBoolean();
+        } catch (EOFException e) {
+            return false; // The report of 4.3.1-3 ends with the contacts.
+        }
     }
 
     public void into(BrokerHeartbeatRequestData heartbeat) {
@@ -53,6 +74,7 @@ public record ContactReport(FailoverSettings settings, List<Contact> contacts) {
                 to.writeInt(contact.silentMs);
                 to.writeInt(contact.unansweredMs);
             });
+            out.writeBoolean(isBusy);
         });
     }
 

@@ -27,13 +27,14 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
      * @param steadyMs how long its heartbeats had arrived without a gap or a stalled disk until then
      * @param gapMs    the length of the gap before that; 0 if this controller has seen none
      * @param contacts the report in that heartbeat, by broker
+     * @param isBusy   whether that heartbeat reported a long request queue
      */
     public record Broker(long epoch, String rack, long silentMs, long steadyMs, long gapMs,
-                         Map<Integer, Contact> contacts) {
+                         Map<Integer, Contact> contacts, boolean isBusy) {
 
         /** A broker in whose heartbeats the controller has seen no gap. */
         public Broker(long epoch, String rack, long silentMs, long steadyMs, Map<Integer, Contact> contacts) {
-            this(epoch, rack, silentMs, steadyMs, 0, contacts);
+            this(epoch, rack, silentMs, steadyMs, 0, contacts, false);
         }
     }
 
@@ -106,10 +107,12 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
 
     /**
      * True if a follower's fetches do not get through to a leader that was running all the while. A leader that is
-     * merely slow to respond is still heard through its own fetches, or accepts the follower's connections.
+     * merely slow to respond is still heard through its own fetches, accepts the follower's connections, or reports
+     * that it is busy.
      */
     public boolean isCutOff(int follower, int leader) {
-        return isCutOffEvenIfExcused(follower, leader) && silentMs(follower, leader) > 0;
+        return isCutOffEvenIfExcused(follower, leader) && silentMs(follower, leader) > 0
+            && (!brokers.get(leader).isBusy || contact(follower, leader).silentMs() >= ContactReport.BUSY_LIMIT_MS);
     }
 
     /**

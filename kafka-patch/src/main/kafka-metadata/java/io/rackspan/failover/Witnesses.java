@@ -57,14 +57,14 @@ public final class Witnesses {
             Heartbeat last = latest.get(broker.id());
             if (last == null || last.brokerEpoch != broker.epoch()) {
                 observed.put(broker.id(),
-                    new Reachability.Broker(broker.epoch(), rack, Long.MAX_VALUE, 0, 0, Map.of()));
+                    new Reachability.Broker(broker.epoch(), rack, Long.MAX_VALUE, 0, Map.of()));
                 continue;
             }
             settings = settings.and(last.report.settings());
             Map<Integer, ContactReport.Contact> contacts = new HashMap<>();
             last.report.contacts().forEach(contact -> contacts.put(contact.broker(), contact));
             observed.put(broker.id(), new Reachability.Broker(broker.epoch(), rack, nowMs - last.atMs,
-                last.atMs - last.steadySinceMs, last.gapMs, contacts));
+                last.atMs - last.steadySinceMs, last.gapMs, contacts, last.report.isBusy()));
         }
         return new Reachability(settings, observed);
     }

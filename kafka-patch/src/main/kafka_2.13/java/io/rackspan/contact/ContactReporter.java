@@ -24,6 +24,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -41,6 +43,9 @@ public final class ContactReporter implements MetadataPublisher {
     /** How long past the timeout a verdict is still expected. It allows for the election of a controller. */
     private static final long URGENT_MS = 1500;
 
+    /** A long request queue is reported until the followers have repeated the handshakes that it made fail. */
+    private static final long BUSY_MEMORY_MS = 4000;
+
     private final Supplier<FailoverSettings> configured;
     private final int extraFetchWaitMs;
     private final PeerContacts contacts;
@@ -55,6 +60,8 @@ public final class ContactReporter implements MetadataPublisher {
     private RackRules rules = RackRules.NONE;
     private volatile FailoverSettings settings;
     private volatile ScheduledFuture<?> heartbeats;
+    private volatile BooleanSupplier isQueueLong = () -> false;
+    private volatile long busyUntilMs = Long.MIN_VALUE;
 
     /**
      * @param configured   the current settings, to which an earlier publisher applies dynamic changes
@@ -79,6 +86,11 @@ public final class ContactReporter implements MetadataPublisher {
         this.state = state;
         this.heartbeatNow = heartbeatNow;
         this.time = time;
+    }
+
+    /** A full request queue blocks the network threads, and new connections can then fill the listen backlog. */
+    public void watchRequestQueue(IntSupplier length, int capacity) {
+        isQueueLong = () -> length.getAsInt() > capacity / 2;
     }
 
     @Override
@@ -108,6 +120,9 @@ public final class ContactReporter implements MetadataPublisher {
     }
 
     private void tick() {
+        if (isQueueLong.getAsBoolean()) {
+            busyUntilMs = time.hiResClockMs() + BUSY_MEMORY_MS;
+        }
         updateBlackouts();
         beat();
         if (isVerdictNear()) {
@@ -173,7 +188,8 @@ public final class ContactReporter implements MetadataPublisher {
             });
             // This comes second, so that a report never shows the end of a blackout without its excuses.
             updateBlackouts();
-            new ContactReport(settings, found.stream().map(this::withExcuse).toList()).into(data);
+            boolean isBusy = time.hiResClockMs() < busyUntilMs;
+            new ContactReport(settings, found.stream().map(this::withExcuse).toList(), isBusy).into(data);
         }
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.contact;
 
+import io.rackspan.failover.ContactReport;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -13,7 +15,6 @@ final class LinkProbe {
     /** Longer than the wait of an idle fetch. The handshake then times out before a leader can be replaced. */
     private static final long FIRST_MS = 750;
     private static final long INTERVAL_MS = 2_000;
-    private static final long MAX_EXCUSE_MS = 10_000;
 
     private Supplier<CompletableFuture<Boolean>> handshake = () -> CompletableFuture.completedFuture(false);
     private CompletableFuture<Boolean> latest;
@@ -33,7 +34,7 @@ final class LinkProbe {
     synchronized void update(long waitMs, long nowMs) {
         collect();
         boolean isDue = startedMs <= nowMs - Math.min(waitMs, INTERVAL_MS);
-        if (isDue && waitMs >= FIRST_MS && waitMs < MAX_EXCUSE_MS) {
+        if (isDue && waitMs >= FIRST_MS && waitMs < ContactReport.BUSY_LIMIT_MS) {
             startedMs = nowMs;
             latest = handshake.get();
         }
@@ -42,7 +43,7 @@ final class LinkProbe {
     /** True unless the leader may only be busy. A handshake from before this wait proves nothing. */
     synchronized boolean confirms(long waitMs, long nowMs) {
         collect();
-        return waitMs >= MAX_EXCUSE_MS || failedMs >= nowMs - waitMs;
+        return waitMs >= ContactReport.BUSY_LIMIT_MS || failedMs >= nowMs - waitMs;
     }
 
     private void collect() {
