@@ -8,7 +8,6 @@ import os
 import shutil
 import struct
 import subprocess
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import BinaryIO, Literal
@@ -88,10 +87,20 @@ class DiskImage:
         if self._device():
             self.thaw()
             # The threads of a killed JVM keep its files open for a moment after its process has gone.
-            with suppress(WaitTimeout):
+            try:
                 wait_for(f"{self.directory} to be unused", self._try_unmount, _BUSY_SECONDS)
-                return
-            _run("umount", self.directory)  # for its error
+            except WaitTimeout:
+                _run("umount", self.directory)  # for its error
+            self._detach_copies()
+
+    def _detach_copies(self) -> None:
+        """Replaces the empty mount point, which makes Linux detach the copies of the mount in other namespaces.
+
+        A container that started meanwhile would otherwise keep a failed file system alive for the next mount.
+        """
+        if not any(self.directory.iterdir()):
+            self.directory.rmdir()
+            self.directory.mkdir()
 
     def _try_unmount(self) -> bool:
         return subprocess.run(["umount", self.directory], capture_output=True, check=False).returncode == 0

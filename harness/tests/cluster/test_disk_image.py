@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import subprocess
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
@@ -84,3 +85,24 @@ def test_unmounting_waits_for_a_file_that_is_still_open(image: DiskImage) -> Non
         log.close()
         unmounting.result(STUCK)
     assert not image.directory.is_mount()
+
+
+@pytest.mark.variant
+def test_a_failed_disk_recovers_although_a_container_has_copied_its_mount(image: DiskImage) -> None:
+    command = ["unshare", "--mount", "--propagation=private", "sh", "-c", "echo ready && cat"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as container:
+        assert container.stdout and container.stdout.readline() == b"ready\n"
+        image.fail()
+        image.unmount()
+        image.mount()
+        assert (image.directory / "log").read_text() == "copied"
+        assert (image.directory / "more").write_text("new") == len("new")
+
+
+@pytest.mark.variant
+def test_unmounting_keeps_files_that_the_mount_hid(image: DiskImage) -> None:
+    image.unmount()
+    (image.directory / "hidden").write_text("kept")
+    image.mount()
+    image.unmount()
+    assert (image.directory / "hidden").read_text() == "kept"
