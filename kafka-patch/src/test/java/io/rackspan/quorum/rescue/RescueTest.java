@@ -111,12 +111,18 @@ final class RescueTest {
     private static void damage(Path file, int fromEnd) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
         bytes[bytes.length - fromEnd] ^= 1;
-        Files.write(file, bytes);
+        replace(file, bytes);
     }
 
     private static void cut(Path file, int count) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
-        Files.write(file, Arrays.copyOf(bytes, bytes.length - count));
+        replace(file, Arrays.copyOf(bytes, bytes.length - count));
+    }
+
+    /** Snapshots are read-only, so only root can overwrite them. */
+    private static void replace(Path file, byte[] bytes) throws IOException {
+        Files.delete(file);
+        Files.write(file, bytes);
     }
 
     private static void sawCommitted(StoredNode stored, long offset, int epoch) throws IOException {
