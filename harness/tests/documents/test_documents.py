@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import shlex
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
@@ -235,8 +236,9 @@ def _of(documents: list[Path]) -> pytest.MarkDecorator:
 @pytest.mark.documents
 @pytest.mark.cluster
 @_of(sorted(DOCUMENTS, key=lambda d: "HOST:9092" in d.read_text()))  # their cluster is not up for the others
-def test_commands_of(document: Path, environment: dict[str, str], brokers: Brokers) -> None:
-    wanted = _wanted(document, heavy=False)
+def test_commands_of(document: Path, environment: dict[str, str], brokers: Brokers, tmp_path: Path) -> None:
+    # `soak --join` does not overwrite other cycles, which an earlier commit may have left in its folder.
+    wanted = [c.replace("build/published-soak", shlex.quote(str(tmp_path))) for c in _wanted(document, heavy=False)]
     apart = [c for c in wanted if re.search(r"netns|\bapart\b", c)]
     if apart and attempt().skip_reason:  # some machines cannot have networks; the tests of the backend report why
         wanted = [c for c in wanted if c not in apart]
