@@ -45,6 +45,12 @@ class Leaderless(RackTest):
             outages.expect_no_leader(kafka, "ignored", "patient")
             format_new_disk(kafka, kafka.node("b1"))
             kafka.kafka.start("b1")
+            for topic in logs.keys() - {"ignored"}:
+                kafka.wait_in_sync(topic, seconds=SECONDS)
+            # Kafka elects the empty replica when its broker is unfenced, but only if it knows the new directory by
+            # then. At the first start, that is a race.
+            kafka.kafka.stop("b1")
+            kafka.kafka.start("b1")
             kafka.kafka.wait_in_sync(SECONDS)
             values.expect_logs(kafka, logs | {"emptied": [], "ignored": []})
 
