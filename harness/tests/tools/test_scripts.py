@@ -177,7 +177,7 @@ def test_the_build_is_named() -> None:
     distribution = find("rackspan")
     assert script("kafka-topics", "--version").stdout == "4.3.1 (Commit:26b251a451ce941d-rackspan-4)\n"
     own = script("rackspan-kafka", "--version")
-    assert own.stdout == f"rackspan-kafka 4.3.1-4: Apache Kafka 4.3.1 with {len(distribution.patches)} patches\n", own
+    assert own.stdout == f"rackspan-kafka 4.3.1-5: Apache Kafka 4.3.1 with {len(distribution.patches)} patches\n", own
     wrong = script("rackspan-kafka", "--versoin")
     assert (wrong.returncode, wrong.stderr) == (Exit.USAGE, "usage: rackspan-kafka.sh --version\n")
 

@@ -143,7 +143,7 @@ def run_script(folder: Path, name: str, *arguments: str) -> tuple[list[str], str
 def test_an_upgrade_restarts_a_running_autopilot_and_a_removal_stops_it(tmp_path: Path) -> None:
     assert run_script(tmp_path, "postinst", "configure", "") == ([], "")
     assert run_script(tmp_path, "postinst", "configure", "4.3.1-3")[0][-1] == "try-restart rackspan-autopilot*.service"
-    assert "autopilot" not in str(run_script(tmp_path, "prerm", "upgrade", "4.3.1-4"))
+    assert "autopilot" not in str(run_script(tmp_path, "prerm", "upgrade", "4.3.1-5"))
     assert run_script(tmp_path, "prerm", "remove")[0][0] == "stop rackspan-autopilot*.service"
 
 
@@ -207,7 +207,7 @@ def test_a_changelog_of_another_version_is_refused(tmp_path: Path) -> None:
     changelog.write_text((debian.SOURCES / "changelog").read_text().replace(f"{UP.version}-{UP.build}", "4.0.0-9"))
     with pytest.raises(KpatchError) as e:
         debian.release(UP, changelog)
-    assert "does not begin with 4.3.1-4" in str(e.value) and "4.0.0-9" in str(e.value)
+    assert "does not begin with 4.3.1-5" in str(e.value) and "4.0.0-9" in str(e.value)
 
 
 def test_another_base_is_not_packaged(

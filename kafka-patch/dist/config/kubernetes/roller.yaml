@@ -37,7 +37,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: roller
-          image: "rackspan:4.3.1-4"
+          image: "rackspan:4.3.1-5"
           imagePullPolicy: IfNotPresent
           args: [kafka-run-class.sh, io.rackspan.tools.kubernetes.Roller, --bootstrap-server, "kafka-brokers:9092"]
           env:

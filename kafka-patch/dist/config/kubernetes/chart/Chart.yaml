@@ -1,6 +1,6 @@
 apiVersion: v2
 name: rackspan
 description: Apache Kafka whose acknowledgement means that a record is in several zones
-version: 4.3.1-4
-appVersion: 4.3.1-4
+version: 4.3.1-5
+appVersion: 4.3.1-5
 kubeVersion: ">=1.32.0-0"
