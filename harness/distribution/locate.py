@@ -8,6 +8,7 @@ import re
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
+from typing import Any
 
 from harness.common.errors import environment_error
 from harness.common.paths import project_root
@@ -33,8 +34,30 @@ class Distribution:
     @property
     def patches(self) -> list[str]:
         """Names of its patches in order, from rackspan.json; none in a distribution that has no such file."""
+        return list(self._facts.get("patches", []))
+
+    @property
+    def kind(self) -> str:
+        """`rackspan` if it has Rackspan's patches, otherwise `stock`. A custom build has the kind it was built on."""
+        return str(self._facts.get("distribution", "stock"))
+
+    @property
+    def custom_name(self) -> str | None:
+        """The name that `rackspan build --name` gave it, or None if it is no custom build."""
+        custom = self._facts.get("custom")
+        return str(custom).rpartition("-")[0] if custom else None
+
+    @property
+    def custom_patches(self) -> list[Path]:
+        """The user's patches in order. The build keeps copies beside the distribution, and does not ship them."""
+        series = self.home.with_name(f"{self.home.name}.patches") / "series"
+        names = series.read_text(encoding="utf-8").splitlines() if series.is_file() else []
+        return [series.with_name(name) for name in names]
+
+    @property
+    def _facts(self) -> dict[str, Any]:
         file = self.home / "rackspan.json"
-        return list(json.loads(file.read_text(encoding="utf-8")).get("patches", [])) if file.is_file() else []
+        return dict(json.loads(file.read_text(encoding="utf-8"))) if file.is_file() else {}
 
     @property
     def has_dynamic_quorums(self) -> bool:

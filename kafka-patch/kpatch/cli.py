@@ -105,6 +105,7 @@ def _custom(up: upstream.Upstream, args: argparse.Namespace) -> None:
         custom.apply(tree, up, _say)
         compiler.compile_tree(tree, classes, up, complete=True, progress=_say)
         dist.archive(dist.assemble(up, "rackspan", folder.parent, tree, classes))
+    custom.keep_patches(custom.patch_files(args.patches), folder)
     current = out / "current.new"
     current.unlink(missing_ok=True)
     current.symlink_to(folder.relative_to(out))

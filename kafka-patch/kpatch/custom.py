@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import os
 import re
+import shutil
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -59,6 +60,15 @@ def patch_files(folder: Path) -> tuple[Path, ...]:
             "List each patch exactly once, or delete the file to apply the patches by name",
         )
     return tuple(listed)
+
+
+def keep_patches(patches: tuple[Path, ...], distribution: Path) -> None:
+    """Copies the patches to a folder beside their distribution, from which their tests are built."""
+    folder = distribution.with_name(f"{distribution.name}.patches")
+    folder.mkdir(exist_ok=True)
+    for file in patches:
+        shutil.copyfile(file, folder / file.name)
+    (folder / "series").write_text("".join(f"{file.name}\n" for file in patches), encoding="utf-8")
 
 
 def apply(tree: Path, up: Upstream, progress: Callable[[str], None]) -> None:
