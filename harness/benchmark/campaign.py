@@ -61,6 +61,7 @@ class Outage:
     name: str = "outage"
     backend: str = "local"
     seconds: float | None = None
+    distribution: str = "rackspan"
 
     def changed(self, *, rounds: int | None, seconds: float | None, warmup: float | None) -> Outage:
         """A copy with stretches of that length; it has neither rounds nor a warm-up."""
@@ -83,6 +84,7 @@ class Scorecard:
     seconds: float = 2
     warmup: float = 60
     sections: tuple[Section, ...] = get_args(Section)
+    distribution: str = "rackspan"
 
     @property
     def is_smoke_test(self) -> bool:

@@ -6,7 +6,9 @@ from typing import Annotated, Literal
 
 from pydantic import AfterValidator, Field
 
+from harness.common.errors import RackspanError
 from harness.common.validation import Strict, unknown
+from harness.distribution.locate import KINDS, find
 from harness.spec.cluster_spec import DistributionName, NodeSettings
 from harness.spec.kafka_settings import ProducerSettings, TopicSettings, reject_on_stock
 from yaml_input.errors import InvalidValue
@@ -63,7 +65,7 @@ class Mode(Strict):
     )
     label: str = Field("", description="how the report calls it; by default made of the values below")
     distribution: DistributionName = Field(
-        "rackspan", description="rackspan, stock, or the path of an unpacked distribution; by default the cluster's"
+        "rackspan", description="rackspan, stock, a custom build or an unpacked folder; by default the cluster's"
     )
     level: int | None = Field(
         None, ge=1, description="level of rackspan.version of its cluster; by default that of a new cluster"
@@ -77,7 +79,7 @@ class Mode(Strict):
 
     def check_distribution(self, path: tuple[str | int, ...]) -> None:
         """Raises InvalidValue if the mode, which is at `path` in its file, asks stock Kafka for a Rackspan feature."""
-        if self.distribution != "stock":
+        if self.kind != "stock":
             return
         for key, settings in (("topic", self.topic), ("broker", self.broker)):
             reject_on_stock(settings, (*path, key), "remove it, or use `distribution: rackspan`")
@@ -85,6 +87,16 @@ class Mode(Strict):
             raise InvalidValue((*path, "level"), "stock Kafka has no feature rackspan.version")
         if QUORUM in (self.acks, self.background and self.background.acks):
             raise InvalidValue((*path, "acks"), f"stock Kafka does not support acks={QUORUM}")
+
+    @property
+    def kind(self) -> str:
+        """`rackspan` or `stock`: what its distribution was built on. Empty if that is unknown or not built yet."""
+        if self.distribution in ("", *KINDS):
+            return self.distribution
+        try:
+            return find(self.distribution).kind
+        except RackspanError:
+            return ""
 
     @property
     def recorded_role(self) -> str:

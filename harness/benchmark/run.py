@@ -170,6 +170,7 @@ def _reported(workload: Workload, clusters: Mapping[ClusterKey, KafkaCluster]) -
             **m.model_dump(),
             "label": m.shown,
             "role": m.recorded_role,
+            "kind": clusters[m.cluster_key].distribution.kind,
             "level": clusters[m.cluster_key].formatted_level,
             "cluster_defaults": clusters[m.cluster_key].state.spec.cluster_defaults,
         }

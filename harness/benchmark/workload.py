@@ -175,8 +175,8 @@ class Workload(Strict):
         }
         for number, mode in enumerate(self.modes):
             mode.check_distribution(("modes", number))
-            for path, settings in shared.items() if mode.distribution == "stock" else ():
-                reject_on_stock(settings, path, f"mode {mode.name} runs stock, so set it in the other modes")
+            for path, settings in shared.items() if mode.kind == "stock" else ():
+                reject_on_stock(settings, path, f"mode {mode.name} runs stock Kafka, so set it in the other modes")
         return self
 
     @model_validator(mode="after")

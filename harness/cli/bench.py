@@ -12,7 +12,7 @@ import typer
 
 from harness.backends import BACKENDS
 from harness.benchmark import campaign as campaigns
-from harness.benchmark import forecast
+from harness.benchmark import forecast, other_build
 from harness.benchmark import workload as workloads
 from harness.benchmark.campaign import AnyPart, Campaign, Outage, Scorecard
 from harness.benchmark.existing_workload import ExistingWorkload
@@ -90,11 +90,21 @@ def bench(
         bool,
         typer.Option("--no-control", help="Do not add a second run of the baseline, which every verdict needs."),
     ] = False,
+    distribution: Annotated[
+        str | None,
+        typer.Option(
+            metavar="NAME|FOLDER",
+            help="Run this build wherever Rackspan would run. Modes on stock Kafka stay on it.",
+            show_default="rackspan",
+        ),
+    ] = None,
 ) -> None:
     """Benchmark producer modes on a real cluster, in alternating blocks, and write a report."""
-    target = _existing(bootstrap_server, command_config, backend, client_jar or [])
+    own = {"backend": backend, "distribution": distribution}
+    target = _existing(bootstrap_server, command_config, own, client_jar or [])
     chosen = campaigns.load(workload, ExistingWorkload if target else Workload)
     chosen = chosen.changed(rounds=rounds, seconds=block, warmup=warmup).on(backend)
+    chosen = chosen if distribution is None else other_build.on_build(chosen, distribution)
     to = to or output_root() / "build" / "bench" / chosen.name
     report.check_folder(to)
     chosen = chosen if no_control else chosen.with_controls()
@@ -106,7 +116,7 @@ def bench(
     elif "netns" in backends:
         acquire_network_rights()
     _announce(chosen, progress)
-    runs, failed = _parts(chosen, seed, progress, target)
+    runs, failed = _parts(chosen, seed, progress, target, distribution)
     for line in failed:
         err.print(f"not measured: {line}", markup=False)
     page = report.write(runs, to, progress)
@@ -145,17 +155,22 @@ def _expected_seconds(part: AnyPart) -> float:
 
 
 def _existing(
-    bootstrap: str | None, command_config: Path | None, backend: str | None, jars: list[Path]
+    bootstrap: str | None, command_config: Path | None, own: dict[str, str | None], jars: list[Path]
 ) -> ExistingCluster | None:
-    """The cluster that the options name, if any. Raises RackspanError (exit code 2)."""
+    """The cluster that the options name, if any. `own` has the options that need a new cluster.
+
+    Raises RackspanError (exit code 2).
+    """
     if bootstrap is None:
         if command_config is not None or jars:
             option, observed = "--client-jar" if jars else "--command-config", "no --bootstrap-server"
             raise usage_error(f"{option} needs an existing cluster", observed=observed, do="give both options")
         return None
-    if backend is not None:
-        observed = "--backend together with --bootstrap-server"
-        raise usage_error("an existing cluster has no backend", observed=observed, do="remove one of the options")
+    for name in (name for name, value in own.items() if value is not None):
+        observed = f"--{name} together with --bootstrap-server"
+        raise usage_error(
+            f"an existing cluster has no {name} to choose", observed=observed, do="remove one of the options"
+        )
     from harness.benchmark.existing_cluster import ExistingCluster  # here: every command would wait for this import
 
     return ExistingCluster(bootstrap, command_config, jars=jars)
@@ -172,7 +187,11 @@ def _build_clients(progress: ConsoleProgress) -> None:
 
 
 def _parts(
-    chosen: Campaign, seed: int | None, progress: ConsoleProgress, target: ExistingCluster | None = None
+    chosen: Campaign,
+    seed: int | None,
+    progress: ConsoleProgress,
+    target: ExistingCluster | None = None,
+    build: str | None = None,
 ) -> tuple[list[Path], list[str]]:
     """Runs every part, also after one that fails; returns the run folders of those that ended, and the errors of the
     others.
@@ -185,7 +204,9 @@ def _parts(
     for number, part in enumerate(chosen.parts, 1):
         if total > 1:
             progress.note(f"part {number} of {total}: {part.name}")
-        place = {"name": chosen.name, "id": campaign, "part": number, "parts": total}
+        place: dict[str, Any] = {"name": chosen.name, "id": campaign, "part": number, "parts": total}
+        if build and build != other_build.RACKSPAN and other_build.runs_build(part, build):
+            place["build"] = other_build.described(build)
         try:
             # Trials of one workload must not all have the same order.
             own = None if seed is None else seed + chosen.parts[: number - 1].count(part)
@@ -219,7 +240,7 @@ def _run(
     if isinstance(part, Workload):
         return run_bench(report.runs_folder(), part, seed=seed, campaign=campaign, progress=progress)
     if part.name == site_loss.NAME:
-        with running_pair(parse(site_loss.TWO_SITES), progress) as pair:
+        with running_pair(parse(site_loss.TWO_SITES | {"distribution": part.distribution}), progress) as pair:
             return site_loss.run_site_loss(
                 report.runs_folder(),
                 pair,
@@ -228,6 +249,6 @@ def _run(
                 campaign=campaign,
                 progress=progress,
             )
-    spec = parse({"name": part.name, "backend": part.backend})
+    spec = parse({"name": part.name, "backend": part.backend, "distribution": part.distribution})
     stretches = None if part.seconds is None else Stretches(*[part.seconds] * 4)
     return run_outage(report.runs_folder(), spec=spec, stretches=stretches, campaign=campaign, progress=progress)

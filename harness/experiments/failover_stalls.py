@@ -63,10 +63,17 @@ class Stalls:
     rate: float
 
 
-def stalls(distribution: str, rate: float | None, folder: Path, settings: Mapping[str, str] | None = None) -> Stalls:
+def stalls(
+    distribution: str,
+    rate: float | None,
+    folder: Path,
+    settings: Mapping[str, str] | None = None,
+    build: str | None = None,
+) -> Stalls:
     """Runs one trial with `rate` records per second during the kills, and leaves the logs in `folder`.
 
     Without a rate it takes half of the peak that it measures on its own cluster. `settings` apply to all nodes.
+    `build` runs in place of the distribution that it was built on.
     Raises RackspanError if an acknowledged record is missing, a fault did not happen, or a stall did not end.
     """
     if distribution not in (OURS, STOCK) or (rate is not None and rate <= 0):
@@ -77,19 +84,20 @@ def stalls(distribution: str, rate: float | None, folder: Path, settings: Mappin
         )
     folder.mkdir(parents=True, exist_ok=True)
     with ExitStack() as stack:
-        cluster = stack.enter_context(KafkaCluster.running(distant_spec(distribution, settings), seconds=_SET_UP_S))
+        distant = distant_spec(distribution, settings, build)
+        cluster = stack.enter_context(KafkaCluster.running(distant, seconds=_SET_UP_S))
         stack.callback(_keep_logs, cluster, folder)
         scratch = Path(stack.enter_context(TemporaryDirectory(prefix="rackspan-failover-")))
         resident = stack.enter_context(resident_client(scratch, find(STOCK).home / "libs"))
         return _Trial(cluster, resident, folder).run(rate)
 
 
-def distant_spec(distribution: str, settings: Mapping[str, str] | None = None) -> ClusterSpec:
+def distant_spec(distribution: str, settings: Mapping[str, str] | None = None, build: str | None = None) -> ClusterSpec:
     """Three racks, each with a broker and a controller, whose kernel sizes the socket buffers."""
     near = spec(FAULTS["controller-killed"], distribution)
     broker = near.broker | KERNEL_BUFFERS
     changes = {"name": "failover-stalls", "links": {"default": RTT}, "broker": broker, "settings": dict(settings or {})}
-    return parse(near.model_dump() | changes)
+    return parse(near.model_dump() | changes | {"distribution": build or distribution})
 
 
 def longest_latency(acks: pa.Table, fault_ns: int) -> float:

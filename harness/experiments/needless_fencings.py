@@ -38,10 +38,12 @@ class Pause:
 PAUSES = (*(Pause("brokers", s) for s in (0.4, 0.8, 1.6)), *(Pause("controller", s) for s in (0.8, 1.6)))
 
 
-def count_fencings(distribution: str, settings: Mapping[str, str], pauses: Sequence[Pause] = PAUSES) -> dict[str, int]:
+def count_fencings(
+    distribution: str, settings: Mapping[str, str], pauses: Sequence[Pause] = PAUSES, build: str | None = None
+) -> dict[str, int]:
     """Returns the fencings by the label of each pause, on a new cluster under a light load. Raises RackspanError."""
     with (
-        KafkaCluster.running(distant_spec(distribution, settings), seconds=_WAIT_S) as cluster,
+        KafkaCluster.running(distant_spec(distribution, settings, build), seconds=_WAIT_S) as cluster,
         TemporaryDirectory(prefix="rackspan-pauses-") as folder,
         resident_of(cluster) as resident,
     ):

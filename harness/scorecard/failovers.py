@@ -40,11 +40,13 @@ class Failovers:
         for role, settings in variants.items():
             label = f"pauses of {role}"
             with surviving(self.run, self.progress, label, expected=bool(settings)), self.progress.step(label):
-                fencings = count_fencings(
-                    _distribution(role), settings, PAUSES[2:4] if self.plan.is_smoke_test else PAUSES
-                )
+                pauses = PAUSES[2:4] if self.plan.is_smoke_test else PAUSES
+                fencings = count_fencings(_distribution(role), settings, pauses, self._build(role))
                 observed = {"rtt_ms": RTT_MS, "settings": settings, "fencings": fencings}
                 record_sample(self.run, "pauses", role, 0, observed)
+
+    def _build(self, role: str) -> str | None:
+        return self.plan.distribution if role == "rackspan" else None
 
     def _best_sessions(self) -> Settings:
         """The timeouts with the shortest stalls. Too short a session fails its trial, as healthy brokers are fenced."""
@@ -62,7 +64,7 @@ class Failovers:
         label = f"failover trial {number}, of {distribution}" + (f" with {named(settings)}" if settings else "")
         with surviving(self.run, self.progress, label, expected=bool(settings)), self.progress.step(label):
             logs = self.run.logs / f"failover-{number}-{role}"
-            found = stalls(distribution, self._rates.get(distribution), logs, settings)
+            found = stalls(distribution, self._rates.get(distribution), logs, settings, self._build(role))
             self._rates[distribution] = found.rate
             return found
         return None

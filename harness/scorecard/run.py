@@ -55,8 +55,9 @@ def _run_section(section: Section, run: RunFolder, plan: Scorecard, progress: Pr
     common: dict[str, Any] = {"links": {"default": "0ms"}} | ({"jvm": "quick"} if plan.is_smoke_test else {})
     with ExitStack() as stack:
 
-        def start(distribution: str, **changes: Any) -> Side:
-            return stack.enter_context(running_side(distribution, run, progress, **common, **changes))
+        def start(kind: str, **changes: Any) -> Side:
+            build = plan.distribution if kind == "rackspan" else kind
+            return stack.enter_context(running_side(kind, run, progress, build, **common, **changes))
 
         rounds = Rounds(run, plan, start("rackspan"), start("stock"), progress)
         match section:

@@ -50,12 +50,12 @@ _WAIT_S = 120
 _NUMBERS = count(1)
 
 
-def spec_of(distribution: str, **changes: Any) -> ClusterSpec:
-    """The cluster, with other values for some keys."""
+def spec_of(distribution: str, build: str | None = None, **changes: Any) -> ClusterSpec:
+    """The cluster, with other values for some keys. `build` runs in place of the distribution that it was built on."""
     return parse(
         {
             "name": f"scorecard-{distribution}",
-            "distribution": distribution,
+            "distribution": build or distribution,
             "backend": "netns",
             "racks": dict.fromkeys(_RACKS, 1),
             "controllers": 1,
@@ -81,7 +81,7 @@ class Side:
     """A cluster and the process of its clients, which has no delay to any broker."""
 
     def __init__(self, cluster: KafkaCluster, run: RunFolder, resident: ResidentClient, clients: LoadClients) -> None:
-        self.name = cluster.state.spec.distribution
+        self.name = cluster.distribution.kind
         self.cluster = cluster
         self.fetchers = 1
         self._run = run
@@ -273,10 +273,14 @@ def _failed(what: str, observed: str) -> RackspanError:
 
 
 @contextmanager
-def running_side(distribution: str, run: RunFolder, progress: Progress, **changes: Any) -> Iterator[Side]:
+def running_side(
+    distribution: str, run: RunFolder, progress: Progress, build: str | None = None, **changes: Any
+) -> Iterator[Side]:
     """All sides use the official client. `changes` are keys of the cluster spec. Raises RackspanError."""
     with (
-        KafkaCluster.running(spec_of(distribution, **changes), seconds=2 * _WAIT_S, progress=progress) as cluster,
+        KafkaCluster.running(
+            spec_of(distribution, build, **changes), seconds=2 * _WAIT_S, progress=progress
+        ) as cluster,
         tempfile.TemporaryDirectory(prefix="rackspan-scorecard-") as folder,
         resident_client(Path(folder), find("stock").home / "libs") as resident,
         load_clients(run, resident) as clients,

@@ -87,10 +87,11 @@ def part(raw: AnyRaw) -> Section:
     ]
     found["outage"], found["bench"] = None, None
     found["warnings"] = _warnings(raw) + [f"{raw.id}: {text}" for text in found["spec"].get("warnings", [])]
+    found["findings"] = conditions.build_findings(found["spec"])
     if isinstance(raw, Raw):
         measured = page_section.section(raw)
         found["bench"] = measured.data
-        found["findings"] = tuning.findings(measured.data) + words.bench_findings(measured.data)
+        found["findings"] += tuning.findings(measured.data) + words.bench_findings(measured.data)
         found["findings"] += conditions.findings(found["spec"], measured.data["compression"])
         found["warnings"] += bench_warnings(raw.id, measured.data)
         return Section(found, measured.tables)
@@ -98,11 +99,11 @@ def part(raw: AnyRaw) -> Section:
         found[SCORECARD] = scorecard_table.scorecard(
             raw.samples(), raw.notes("search"), raw.notes("failure"), raw.sections
         )
-        found["findings"] = scorecard_table.findings(found[SCORECARD])
+        found["findings"] += scorecard_table.findings(found[SCORECARD])
         return Section(found, {f"{SCORECARD}_{name}": table for name, table in raw.tables.items()})
     timed = outage.section(raw)
     found["outage"] = timed.data
-    found["findings"] = words.outage_findings(timed.data)
+    found["findings"] += words.outage_findings(timed.data)
     return Section(found, timed.tables)
 
 

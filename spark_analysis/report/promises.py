@@ -15,7 +15,7 @@ STOCK = "stock"  # the distribution that knows nothing of racks
 def topic_settings(workload: Mapping[str, Any], mode: Mapping[str, Any]) -> dict[str, Any]:
     """The settings that are in force for the topic of a mode: its own over the workload's, and on stock no racks."""
     settings = {**mode.get("cluster_defaults", {}), **workload["topic"]["settings"], **mode["topic"]}
-    if mode.get("distribution") == STOCK:
+    if mode.get("kind", mode.get("distribution")) == STOCK:
         settings.pop(RACKS, None)
     return settings
 

@@ -70,7 +70,7 @@ def test_the_best_session_is_measured_again(
     """A trial with a session that has no stall here fails."""
     seconds = {"default": 9.0, "2000": 2.5} | stall_by_session
 
-    def trial(distribution: str, rate: float | None, folder: Path, settings: dict[str, str]) -> Stalls:
+    def trial(distribution: str, rate: float | None, folder: Path, settings: dict[str, str], *_: object) -> Stalls:
         if (stall := seconds.get(settings.get(SESSION, "default"))) is None:
             raise RackspanError("the fault did not happen as planned", observed="a healthy broker was fenced", do="")
         return Stalls(stall, stall, stall, rate or 100)

@@ -19,6 +19,15 @@ def compression(events: Sequence[Mapping[str, Any]], modes: Sequence[Mapping[str
     ]
 
 
+def build_findings(spec: Mapping[str, Any]) -> list[str]:
+    """A sentence on the build that ran in place of Rackspan, if any did."""
+    build = (spec.get("campaign") or {}).get("build")
+    if not build:
+        return []
+    base = "Rackspan" if build["kind"] == "rackspan" else "stock Kafka"
+    return [f"The build {build['name']} ({build['version']}, based on {base}) ran wherever this page says Rackspan."]
+
+
 def findings(spec: Mapping[str, Any], compressed: Sequence[Mapping[str, Any]]) -> list[str]:
     """Sentences on the records; none for runs that did not record their kind."""
     if "keys" not in spec:
