@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import struct
 import tomllib
 import zipfile
 from collections.abc import Iterable
@@ -14,13 +13,13 @@ from pathlib import Path
 
 from harness.common.errors import environment_error
 from harness.common.paths import project_root
+from harness.upstream_tests.class_files import ABSTRACT, INTERFACE, ClassReader
 
-_ABSTRACT = 0x0400
-_INTERFACE = 0x0200
-# Bytes behind the tag of each entry of a class file's constant pool (JVMS 4.4); 1 is a text with its length in front.
-_WIDTHS = {3: 4, 4: 4, 5: 8, 6: 8, 7: 2, 8: 2, 9: 4, 10: 4, 11: 4, 12: 4, 15: 3, 16: 2, 17: 4, 18: 4, 19: 2, 20: 2}
 # What classes name that start brokers: their tests go one class a JVM.
-_CLUSTERS = ("kafka/server/QuorumTestHarness", "kafka/common/test/api/Cluster", "kafka/common/test/KafkaCluster")
+_CLUSTERS = (
+    *("kafka/server/QuorumTestHarness", "kafka/common/test/api/Cluster", "kafka/common/test/KafkaCluster"),
+    *("/EmbeddedKafkaCluster", "/EmbeddedConnect"),
+)
 
 
 @dataclass(frozen=True)
@@ -84,23 +83,8 @@ class ClassFile:
 
 def read_class(data: bytes) -> ClassFile:
     """Parses the head of a class file (JVMS 4.1)."""
-    count = struct.unpack_from(">H", data, 8)[0]
-    at, index = 10, 1
-    texts: dict[int, str] = {}
-    names: dict[int, int] = {}
-    while index < count:
-        tag = data[at]
-        if tag == 1:
-            length = struct.unpack_from(">H", data, at + 1)[0]
-            texts[index] = data[at + 3 : at + 3 + length].decode("utf-8", "replace")
-            at += 3 + length
-        else:
-            if tag == 7:
-                names[index] = struct.unpack_from(">H", data, at + 1)[0]
-            at += 1 + _WIDTHS[tag]
-        index += 2 if tag in (5, 6) else 1
-    flags, _, parent = struct.unpack_from(">HHH", data, at)
-    return ClassFile(texts[names[parent]] if parent else "", flags, frozenset(texts.values()))
+    found = ClassReader(data)
+    return ClassFile(found.parent, found.flags, found.texts)
 
 
 class JarClasses:
@@ -118,16 +102,21 @@ class JarClasses:
     def tests(self) -> list[str]:
         """Names of the test classes that are no bases of others only."""
         named = {n: c for n, c in self._classes.items() if n.endswith("Test")}
-        return sorted(n.replace("/", ".") for n, c in named.items() if not c.flags & (_ABSTRACT | _INTERFACE))
+        return sorted(n.replace("/", ".") for n, c in named.items() if not c.flags & (ABSTRACT | INTERFACE))
 
     def starts_cluster(self, name: str) -> bool:
         """True if a class, or one that it extends, names what starts brokers."""
         entry = name.replace(".", "/")
         while (found := self._classes.get(entry)) is not None:
-            if any(mark in text for text in found.texts for mark in _CLUSTERS):
+            if names_cluster(found.texts):
                 return True
             entry = found.parent
         return False
+
+
+def names_cluster(texts: Iterable[str]) -> bool:
+    """True if the texts of a class name something that starts brokers."""
+    return any(mark in text for text in texts for mark in _CLUSTERS)
 
 
 def matching(names: Iterable[str], patterns: Iterable[str]) -> list[str]:

@@ -27,7 +27,7 @@ def front_jar(edits: Mapping[Path, Mapping[str, str]], libs: Path, jar: Path, pu
             done = subprocess.run(command, capture_output=True, text=True, check=False)
             if done.returncode:
                 raise _refused(source, purpose, done.stderr.strip())
-        _pack(Path(folder), jar)
+        pack(Path(folder), jar, "*.class")
     return jar
 
 
@@ -43,12 +43,12 @@ def _replaced(source: Path, replacements: Mapping[str, str], purpose: str) -> st
     return text
 
 
-def _pack(classes: Path, jar: Path) -> None:
-    """The entries have no dates, because outcomes are stored under the digest of the jars."""
+def pack(classes: Path, jar: Path, pattern: str = "*") -> None:
+    """Writes a folder's files to a jar. The entries have no dates, because outcomes are stored under its digest."""
     jar.parent.mkdir(parents=True, exist_ok=True)
     part = jar.with_name(f".{jar.name}.{os.getpid()}.part")
     with zipfile.ZipFile(part, "w") as target:
-        for file in sorted(classes.rglob("*.class")):
+        for file in sorted(filter(Path.is_file, classes.rglob(pattern))):
             target.writestr(zipfile.ZipInfo(file.relative_to(classes).as_posix()), file.read_bytes())
     part.replace(jar)
 

@@ -12,7 +12,7 @@ import signal
 import socket
 import subprocess
 import time
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
@@ -34,6 +34,7 @@ _BEGUN = " :: STARTED"
 # Where one class cannot be loaded, every test of its JVM is reported as failed; alone it seems to hold none.
 _UNDISCOVERED = "TestEngine with ID 'junit-jupiter' encountered"
 _REPORT = "TEST-junit-jupiter.xml"
+_JQWIK_REPORT = "TEST-jqwik.xml"  # only with that engine on the class path
 _READ_BYTES = 1 << 24  # of a log, from its end
 _FILE_BYTES = 1 << 32  # that a JVM may write to a file, its log among them
 _PR_CAPBSET_DROP, _CAP_DAC_OVERRIDE, _CAP_DAC_READ_SEARCH = 24, 1, 2
@@ -62,15 +63,25 @@ class ClassResult:
 class JvmRun:
     """A JVM that runs some classes, in a folder of its own that is gone afterwards."""
 
-    def __init__(self, path: Sequence[Path], classes: Sequence[str], folder: Path) -> None:
+    def __init__(
+        self,
+        path: Sequence[Path],
+        classes: Sequence[str],
+        folder: Path,
+        *,
+        options: Sequence[str] = (),
+        methods: Collection[str] = (),
+    ) -> None:
+        """`options` go to the JVM. With `methods`, only the tests with these method names run."""
         shutil.rmtree(folder, ignore_errors=True)
         (folder / "work" / "tmp").mkdir(parents=True)
         self.classes, self.folder = classes, folder
         command = [
-            _java(),
+            jdk_tool("java"),
             *_OPTIONS,
             *_security_manager(),
             *(_BRIEF if len(classes) > 1 else ()),
+            *options,
             f"-Djava.io.tmpdir={folder / 'work' / 'tmp'}",
             f"-D{USED_FOLDER}={folder / 'used'}",
             *_names(folder / "hosts"),
@@ -78,6 +89,7 @@ class JvmRun:
         command += ["-cp", os.pathsep.join(map(str, path)), "org.junit.platform.console.ConsoleLauncher", "execute"]
         command += ["--details=testfeed", "--disable-banner", f"--reports-dir={folder / 'reports'}"]
         command += [f"--select-class={name}" for name in classes]
+        command += [f"--include-methodname=.*#\\Q{name}\\E" for name in sorted(methods)]
         with (folder / "log").open("w") as log:
             self._process = subprocess.Popen(
                 command,
@@ -99,7 +111,7 @@ class JvmRun:
             failure = f"timed out after {seconds:.0f} s{self._last_begun()}"
             return {name: ClassResult(seconds=seconds, failure=failure) for name in self.classes}
         shutil.rmtree(self.folder / "work", ignore_errors=True)
-        reported = self._log()
+        reported = self.printed()
         if _UNDISCOVERED in reported:
             return dict.fromkeys(self.classes, ClassResult(failure=_unloaded(reported)))
         report = self.folder / "reports" / _REPORT
@@ -109,7 +121,8 @@ class JvmRun:
                 for name in self.classes
             }
         used = sorted(entry.name for entry in self.folder.glob("used/*"))
-        return {name: replace(result, used=used) for name, result in parse(report, self.classes).items()}
+        results = parse(report, self.classes, *report.parent.glob(_JQWIK_REPORT))
+        return {name: replace(result, used=used) for name, result in results.items()}
 
     def end(self) -> None:
         """Kills the JVM and what it started."""
@@ -118,18 +131,18 @@ class JvmRun:
         self._process.wait()
         shutil.rmtree(self.folder / "work", ignore_errors=True)
 
-    def _log(self) -> str:
+    def printed(self) -> str:
         """The end of what was printed. A test whose client repeats an error without a pause fills any memory."""
         with (self.folder / "log").open("rb") as log:
             log.seek(max(0, log.seek(0, os.SEEK_END) - _READ_BYTES))
             return log.read().decode(errors="replace")
 
     def _last_begun(self) -> str:
-        begun = [line for line in self._log().splitlines() if line.endswith(_BEGUN)]
+        begun = [line for line in self.printed().splitlines() if line.endswith(_BEGUN)]
         return f", last in {begun[-1].partition(' > ')[2].removesuffix(_BEGUN)[:200]}" if begun else ""
 
     def _last_words(self) -> str:
-        lines = [line for line in self._log().splitlines() if line.strip()]
+        lines = [line for line in self.printed().splitlines() if line.strip()]
         return f": {lines[-1].strip()[:200]}" if lines else ""
 
 
@@ -151,12 +164,12 @@ def _resolves(name: str) -> bool:
     return True
 
 
-def parse(report: Path, classes: Sequence[str]) -> dict[str, ClassResult]:
-    """Outcomes of classes in a JUnit XML file; tests of nested classes carry the nested class in their name."""
+def parse(report: Path, classes: Sequence[str], *more: Path) -> dict[str, ClassResult]:
+    """Outcomes of classes in JUnit XML files; tests of nested classes carry the nested class in their name."""
     tests: dict[str, dict[str, str]] = {name: {} for name in classes}
     messages: dict[str, dict[str, str]] = {name: {} for name in classes}
     seconds = dict.fromkeys(classes, 0.0)
-    for case in (case for suite in JUnitXml.fromfile(str(report)) for case in suite):
+    for case in (case for file in (report, *more) for suite in JUnitXml.fromfile(str(file)) for case in suite):
         outer, _, inner = (case.classname or "").partition("$")
         if outer not in tests:
             continue
@@ -195,11 +208,12 @@ def _bounded() -> None:
 
 def _security_manager() -> list[str]:
     """Lets tests install a security manager. Starting at JDK 24, a JVM with this option does not start."""
-    home = Path(shutil.which(_java()) or "").resolve().parent.parent
+    home = Path(shutil.which(jdk_tool("java")) or "").resolve().parent.parent
     return ["-Djava.security.manager=allow"] if (runtime_version(home) or 0) < 24 else []
 
 
-def _java() -> str:
+def jdk_tool(name: str) -> str:
+    """A program of the JDK in JAVA_HOME, or else its name."""
     home = os.environ.get("JAVA_HOME")
-    path = Path(home, "bin", "java") if home else None
-    return str(path) if path is not None and path.exists() else "java"
+    path = Path(home, "bin", name) if home else None
+    return str(path) if path is not None and path.exists() else name

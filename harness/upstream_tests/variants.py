@@ -15,6 +15,11 @@ from harness.upstream_tests.classes import Artifact
 from harness.upstream_tests.junit import ClassResult, JvmRun
 
 
+def libraries(distribution: Distribution) -> list[Path]:
+    """The jars of a distribution that belong on a class path."""
+    return [jar for jar in sorted((distribution.home / "libs").glob("*.jar")) if "javaagent" not in jar.name]
+
+
 class Variant:
     """One distribution. Outcomes are kept in a folder named after what its jars and the tests' jars hold."""
 
@@ -31,11 +36,9 @@ class Variant:
     @cached_property
     def path(self) -> list[Path]:
         """The class path: the jar in front, jars of the distribution, then those of the tests."""
-        libs = sorted((self.distribution.home / "libs").glob("*.jar"))
-        jars = [p for p in libs if "javaagent" not in p.name]
         # Several test jars hold a log4j2.yaml; tests that read what was logged need that of kafka_2.13.
         own = sorted(self._tests, key=lambda a: a.name != "kafka_2.13")
-        return [*self._front, *jars, *dict.fromkeys(a.file for a in own)]
+        return [*self._front, *libraries(self.distribution), *dict.fromkeys(a.file for a in own)]
 
     @cached_property
     def digest(self) -> str:

@@ -342,7 +342,7 @@ def test_what_a_jvm_writes_is_bounded_and_of_a_long_log_the_end_is_read(tmp_path
         log.truncate(1 << 26)
         log.seek(0, os.SEEK_END)
         log.write(b"\nlast\n")
-    assert len(run._log()) == 1 << 24 and run._log().endswith("\nlast\n")
+    assert len(run.printed()) == 1 << 24 and run.printed().endswith("\nlast\n")
 
 
 def test_where_a_class_paused_is_reported(tmp_path: Path) -> None:
