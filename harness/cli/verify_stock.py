@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from enum import StrEnum
 from pathlib import Path
 from typing import Annotated
@@ -17,7 +18,8 @@ from harness.common.paths import locked, project_root
 from harness.distribution.build import build
 from harness.distribution.locate import find
 from harness.spec.rackspan_level import formatted_level
-from harness.upstream_tests.classes import JarClasses, artifacts, matching, selection
+from harness.upstream_tests.classes import JarClasses, Selection, artifacts, matching, selection
+from harness.upstream_tests.custom_comparison import plan_comparison
 from harness.upstream_tests.pipelining import PIPELINING_LEVEL, pipelining_jar
 from harness.upstream_tests.start_level import start_level_jar
 from harness.upstream_tests.tables import COLUMNS, SIGNATURES, Row, Table
@@ -45,14 +47,29 @@ def verify_stock(
         ),
     ] = None,
     tier: Annotated[
-        Tier,
+        Tier | None,
         typer.Option(
             metavar="quick|full",
             help="Set of classes to run: quick takes minutes; full takes hours and resumes after an interruption.",
+            show_default="quick, or for a custom --distribution the tests of the classes that it changes",
         ),
-    ] = Tier.QUICK,
-    patched: Annotated[str, typer.Option(metavar="rackspan|FOLDER", help="The patched distribution.")] = "rackspan",
-    stock: Annotated[str, typer.Option(metavar="stock|FOLDER", help="The distribution to compare it with.")] = "stock",
+    ] = None,
+    patched: Annotated[
+        str | None,
+        typer.Option(
+            metavar="rackspan|FOLDER",
+            help="The patched distribution, with Kafka's published tests and the known differences of Rackspan.",
+            show_default="rackspan",
+        ),
+    ] = None,
+    stock: Annotated[
+        str | None,
+        typer.Option(
+            metavar="stock|FOLDER",
+            help="The distribution to compare it with.",
+            show_default="stock, or the base of a custom --distribution",
+        ),
+    ] = None,
     level: Annotated[
         int | None,
         typer.Option(
@@ -111,39 +128,51 @@ def verify_stock(
             "but misses tests that only the patched jars skip.",
         ),
     ] = False,
+    distribution: Annotated[
+        str | None,
+        typer.Option(
+            metavar="NAME|FOLDER",
+            help="A custom build to compare with its base. Tests that its patches change run in their new version.",
+            show_default="rackspan",
+        ),
+    ] = None,
 ) -> None:
     """Run Kafka's own tests on stock and patched jars. Fails if a test passes only on stock."""
     store = (store or project_root() / "build" / "upstream").absolute()
     require_own(to or store, SIGNATURES)
+    if distribution and patched:
+        raise usage_error(
+            "two patched distributions",
+            observed=f"--distribution {distribution} and --patched {patched}",
+            do="leave out --patched",
+        )
     progress = ConsoleProgress()
     install(BUILD, progress)
     build(progress)
+    patched = distribution or patched or "rackspan"
     ours = find(patched)
+    is_custom = bool(distribution and ours.custom_name)
+    base = find(stock or (ours.kind if is_custom else "stock"))
     usual = formatted_level({}, ours.patches)
     level = usual if level is None else level
     _check_level(level, usual, patched, pipelining)
     chosen = selection(level)
-    tests = artifacts(*_ROLES)
-    jars = JarClasses(a.file for a in tests if a.name.startswith("kafka"))
-    skipped = {n: why for n in jars.tests if (why := chosen.reason_to_skip(n))}
-    names = [n for n in jars.tests if n not in skipped]
-    if classes:
-        if unknown := [pattern for pattern in classes if not matching(names, [pattern])]:
-            raise usage_error(
-                "test class not found",
-                observed=f"nothing matches {' '.join(unknown)} among {len(jars.tests)} classes",
-                do="pass a class, such as PartitionTest, or a pattern, such as 'kafka.cluster.*'",
-            )
-        names = matching(names, classes)
-    elif tier is Tier.QUICK:
-        names = matching(names, chosen.quick)
+    if distribution and (ours.kind, base.kind) != ("rackspan", "stock"):
+        chosen = replace(chosen, differs={})  # The list compares Rackspan with stock.
+    tests = artifacts(*_ROLES, *(["moretests"] if is_custom else []))
+    jars = JarClasses(a.file for a in tests if a.name.startswith("kafka") or a.file.name.endswith("-test.jar"))
+    names, absent = _names(jars, chosen, classes, tier)
     front = None
-    if pipelining:
+    if is_custom:
+        progress.note(f"patched is {ours.version}, and stock is {base.version}")
+        plan = plan_comparison(ours, names if classes or tier else None, store, progress)
+        names, front, absent = plan.names, plan.front, absent | plan.left_out
+        chosen = replace(chosen, rewritten=plan.rewritten)
+    elif pipelining:
         front = pipelining_jar(ours.home / "libs", store / "pipelining.jar")
     elif level != usual:
         front = start_level_jar(level, ours.home / "libs", store / f"start-level-{level}.jar")
-    left, right = Variant("stock", find(stock), tests, store), Variant("patched", ours, tests, store, front)
-    absent = {} if classes or tier is Tier.QUICK else skipped
+    left, right = Variant("stock", base, tests, store), Variant("patched", ours, tests, store, front)
     result = Table(jars={"stock": left.digest, "patched": right.digest}, classes=[], skipped=absent)
     if carry is not None:
         carried = Table.read(carry).carried(result.jars, names)
@@ -170,18 +199,35 @@ def verify_stock(
     _report(result, form, pipelining)
 
 
+def _names(
+    jars: JarClasses, chosen: Selection, patterns: list[str] | None, tier: Tier | None
+) -> tuple[list[str], dict[str, str]]:
+    """The classes to run, and those of the tier that cannot run, with the reason."""
+    skipped = {n: why for n in jars.tests if (why := chosen.reason_to_skip(n))}
+    names = [n for n in jars.tests if n not in skipped]
+    if unknown := [pattern for pattern in patterns or () if not matching(names, [pattern])]:
+        raise usage_error(
+            "test class not found",
+            observed=f"nothing matches {' '.join(unknown)} among {len(jars.tests)} classes",
+            do="pass a class, such as PartitionTest, or a pattern, such as 'kafka.cluster.*'",
+        )
+    if patterns or tier is not Tier.FULL:
+        return matching(names, patterns or chosen.quick), {}
+    return names, skipped
+
+
 def _check_level(level: int, usual: int, patched: str, pipelining: bool) -> None:
     if level > usual or (level < usual and patched != "rackspan"):
         raise usage_error(
             f"invalid level {level} of rackspan.version",
             observed=f"{patched} has levels 0 to {usual}",
-            do="choose one of them, with --patched rackspan",
+            do="choose one of them, without --patched and --distribution",
         )
     if pipelining and (level < PIPELINING_LEVEL or patched != "rackspan"):
         raise usage_error(
             f"--pipelining needs Rackspan at level {PIPELINING_LEVEL}",
             observed=f"{patched} at level {level}",
-            do="leave out --level and --patched",
+            do="leave out --level, --patched and --distribution",
         )
 
 

@@ -14,16 +14,18 @@ _IGNORED = re.compile(r"^(?:import .*|\s*(?://|/?\*).*|\s*)\n", re.MULTILINE)
 _AFFECTS_ALL = re.compile(r"@(?:Before|After|Override)|\boverride ")
 
 
-def changed_methods(old: str, new: str, suffix: str) -> set[str]:
-    """The methods that differ, and those that call them. Empty if the edit may affect any test of the class."""
+def changed_methods(old: str, new: str, suffix: str) -> set[str] | None:
+    """The methods that differ, and those that call them. None if the edit may affect any test of the class."""
     (old_rest, old_methods), (new_rest, new_methods) = _split(old, suffix), _split(new, suffix)
+    if old_rest != new_rest:
+        return None
     found = {name for name in old_methods | new_methods if old_methods.get(name) != new_methods.get(name)}
     ahead = set(found)
     while ahead:
         calls = re.compile(rf"\b(?:{'|'.join(ahead)})\b")
         texts = [methods.get(name, "") for name in ahead for methods in (old_methods, new_methods)]
-        if old_rest != new_rest or calls.search(new_rest) or any(map(_AFFECTS_ALL.search, texts)):
-            return set()
+        if calls.search(new_rest) or any(map(_AFFECTS_ALL.search, texts)):
+            return None
         ahead = {name for name, text in new_methods.items() if calls.search(text)} - found
         found |= ahead
     return found & new_methods.keys()

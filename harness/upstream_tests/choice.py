@@ -9,10 +9,10 @@ from harness.upstream_tests.published import PublishedTests
 _USERS = 3
 
 
-def tests_of(classes: Sequence[str], tests: PublishedTests) -> dict[str, list[str]]:
+def related_tests(classes: Sequence[str], tests: PublishedTests) -> dict[str, list[str]]:
     """The tests of each class, by internal names, the most specific first.
 
-    These are the tests that are named after the class. If they all start clusters, a few unit tests that use the class
+    These are the tests that are named after the class. Without a unit test among them, a few tests that use the class
     follow.
     """
     found = {}
@@ -24,7 +24,7 @@ def tests_of(classes: Sequence[str], tests: PublishedTests) -> dict[str, list[st
         named.sort(key=lambda user: (_simple(user) != f"{simple}Test", not _simple(user).startswith(simple)))
         chosen = [test for user in named for test in (user, *tests.subclasses(user)) if tests.is_runnable(test)]
         if all(map(tests.starts_cluster, chosen)):
-            chosen += [user for user in users_of(name, tests) if not tests.starts_cluster(user)]
+            chosen += [user for user in users_of(name, tests) if not chosen or not tests.starts_cluster(user)]
         found[name] = list(dict.fromkeys(chosen))
     return found
 

@@ -24,12 +24,13 @@ _CLUSTERS = (
 
 @dataclass(frozen=True)
 class Selection:
-    """`kafka-patch/upstream-tests.toml`."""
+    """`kafka-patch/upstream-tests.toml`, and the classes of which a custom build has `rewritten` versions."""
 
     quick: tuple[str, ...]
     limits: dict[str, float]
     skipped: dict[str, str]
     differs: dict[str, str]
+    rewritten: frozenset[str] = frozenset()
 
     def limit(self, name: str) -> float:
         """Seconds that a class may take."""

@@ -41,7 +41,8 @@ class ClassComparison:
             found.append(f"{self.name}: completes on stock, but on patched: {self.patched.failure}")
         for test in self.broken:
             why = self.patched.messages.get(test) or "it did not run"
-            found.append(f"{self.name}.{test}: passes on stock, fails on patched: {why}")
+            before = "passes on stock" if self.stock.tests.get(test) == PASSED else "does not run on stock"
+            found.append(f"{self.name}.{test}: {before}, fails on patched: {why}")
         for test in self.stale:
             found.append(
                 f"{self.name}.{test}: is listed as a known difference but does not differ: remove it from the list"
@@ -60,15 +61,24 @@ class ClassComparison:
 
 
 def evaluate(
-    name: str, stock: ClassResult, patched: ClassResult, differs: Mapping[str, str], again: ClassResult | None = None
+    name: str,
+    stock: ClassResult,
+    patched: ClassResult,
+    differs: Mapping[str, str],
+    again: ClassResult | None = None,
+    *,
+    rewritten: bool = False,
 ) -> ClassComparison:
     """Compares the outcomes of one class; `again` is a second attempt on the patched variant.
 
     A test is broken when it passes on stock and does not pass on patched. `differs`: `class.test` to reason.
+    In a class that the patches have `rewritten`, tests may be missing, and a new test that fails is broken.
     """
     if stock.failure or patched.failure:
         return ClassComparison(name, stock, patched)
     lost = [t for t, state in stock.tests.items() if state == PASSED and patched.tests.get(t, FAILED) != PASSED]
+    if rewritten:
+        lost = [t for t, state in patched.tests.items() if state == FAILED and stock.tests.get(t) != FAILED]
     listed = {key.removeprefix(f"{name}.") for key in differs if key.startswith(f"{name}.")}
     unlisted = [t for t in lost if t not in listed]
     healed = [t for t in unlisted if again is not None and again.tests.get(t) == PASSED]
@@ -78,7 +88,7 @@ def evaluate(
         patched,
         broken=tuple(t for t in unlisted if t not in healed),
         known=tuple(t for t in lost if t in listed),
-        stale=tuple(sorted(listed - set(lost))),
+        stale=() if rewritten else tuple(sorted(listed - set(lost))),
         both=tuple(t for t, state in stock.tests.items() if state == FAILED and patched.tests.get(t) == FAILED),
         again=tuple(healed),
     )

@@ -30,7 +30,7 @@ def compile_sources(
     rejected: dict[Source, str] = {}
     with tempfile.TemporaryDirectory(dir=session.work) as temporary:
         folder = Path(temporary)
-        files = {f"{source.module}/{source.path}": source for source in sources}
+        files = {f"{source.module or 'other'}/{source.path}": source for source in sources}
         for name, source in files.items():
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / name).write_bytes(sources[source])

@@ -8,12 +8,13 @@ from harness.common.progress import Progress
 from harness.distribution.locate import Distribution
 from harness.upstream_tests.changed_methods import changed_methods
 from harness.upstream_tests.choice import users_of
-from harness.upstream_tests.edits import Edit, has_tests
+from harness.upstream_tests.edits import Edit
 from harness.upstream_tests.overlay import Overlay, open_overlay
 from harness.upstream_tests.session import NO_TIME, OutOfTimeError, SuiteResult, open_session
 from harness.upstream_tests.trial import Trial
 
 _FLAKY = "Lorg/apache/kafka/common/test/api/Flaky;"
+_Plan = dict[str, tuple[str, set[str] | None]]  # the module of each class, and its methods to run or None for all
 
 
 def run_patch_tests(
@@ -24,12 +25,12 @@ def run_patch_tests(
     Returns None if the patches have no tests. A test that does not apply or compile is among the result's `errors`.
     Classes that do not finish within `seconds` are left out. Raises RackspanError only if the machine lacks something.
     """
-    if not has_tests(custom.custom_patches):
-        return None
     with (
         open_session(folder / "patch-tests.log", progress, seconds) as session,
         open_overlay(custom, session) as overlay,
     ):
+        if not overlay.edits:
+            return None
         try:
             overlay.compile(overlay.edits.files)
         except OutOfTimeError:
@@ -37,7 +38,7 @@ def run_patch_tests(
         else:
             for trial in _trials(overlay):
                 trial.run()
-    return session.result
+    return session.finish()
 
 
 def _trials(overlay: Overlay) -> list[Trial]:
@@ -45,29 +46,35 @@ def _trials(overlay: Overlay) -> list[Trial]:
     tests, result = overlay.tests, overlay.session.result
     edits = [edit for edit in overlay.edits.files if edit.path not in result.errors | result.left_out]
     compiled = {edit: overlay.classes_of(edit) for edit in edits if edit.is_code and edit.new is not None}
-    planned: dict[str, tuple[str, set[str]]] = {}
+    planned: _Plan = {}
     for edit, classes in compiled.items():
         for name in filter(tests.has_tests, classes):
             for runnable in filter(tests.is_runnable, [name, *tests.subclasses(name)]):
-                # A class that two edits affect runs whole.
-                narrow = tests.starts_cluster(runnable) and runnable not in planned
-                planned[runnable] = (edit.source.module, _methods(edit) if narrow else set())
+                methods = _methods(edit) if tests.starts_cluster(runnable) else None
+                earlier = planned.get(runnable, ("", set[str]()))[1]
+                planned[runnable] = (
+                    edit.source.module,
+                    None if methods is None or earlier is None else methods | earlier,
+                )
     covered = tests.reachable(planned)
     for edit in edits:
         if edit.new is None:
             result.left_out[edit.path] = "the patches delete or move it"
         elif not covered.intersection(compiled.get(edit, ())) and not _plan_users(edit, overlay, planned):
             result.left_out[edit.path] = "it has no test, and no test names it"
-    for name, (_, methods) in planned.items():
-        if methods:
-            why = f"the class starts clusters, so only the tests among {', '.join(sorted(methods))} run"
-            result.left_out[f"the unchanged tests of {name.replace('/', '.')}"] = why
+    trials = []
+    for name in sorted(planned, key=tests.starts_cluster):
+        module, methods = planned[name]
+        if methods is not None:
+            result.left_out[f"the unchanged tests of {name.replace('/', '.')}"] = "they start clusters"
         if any(_FLAKY in reader.texts for reader in tests.lineage(name).values()):
             result.left_out[f"the @Flaky tests of {name.replace('/', '.')}"] = "Kafka's build leaves them out too"
-    return [Trial(overlay, name, *planned[name]) for name in sorted(planned, key=tests.starts_cluster)]
+        if methods is None or methods:
+            trials.append(Trial(overlay, name, module, methods or ()))
+    return trials
 
 
-def _plan_users(edit: Edit, overlay: Overlay, planned: dict[str, tuple[str, set[str]]]) -> bool:
+def _plan_users(edit: Edit, overlay: Overlay, planned: _Plan) -> bool:
     """Adds a few tests that use a helper or a resource, unless one is planned. False if there is none."""
     tests = overlay.tests
     if edit.is_code:
@@ -79,11 +86,11 @@ def _plan_users(edit: Edit, overlay: Overlay, planned: dict[str, tuple[str, set[
             return True
     users = [user for word in words for user in users_of(word, tests)]
     for user in users:
-        planned.setdefault(user, (tests.modules[user], set()))
+        planned.setdefault(user, (tests.modules[user], None))
     return bool(users)
 
 
-def _methods(edit: Edit) -> set[str]:
+def _methods(edit: Edit) -> set[str] | None:
     if edit.old is None or edit.new is None:
-        return set()
+        return None
     return changed_methods(edit.old.decode(errors="replace"), edit.new.decode(errors="replace"), Path(edit.path).suffix)

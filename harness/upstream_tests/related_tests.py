@@ -8,7 +8,7 @@ from pathlib import Path
 
 from harness.common.progress import Progress
 from harness.distribution.locate import Distribution
-from harness.upstream_tests.choice import tests_of
+from harness.upstream_tests.choice import related_tests
 from harness.upstream_tests.classes import selection
 from harness.upstream_tests.edits import changed_classes
 from harness.upstream_tests.overlay import Overlay, open_overlay
@@ -44,7 +44,7 @@ def run_related_tests(custom: Distribution, folder: Path, progress: Progress, se
                 Trial(overlay, name, overlay.tests.modules[name]).run()
         result.left_out |= result.errors
         result.errors.clear()
-    return result
+    return session.finish()
 
 
 def related_classes(overlay: Overlay) -> list[str]:
@@ -53,8 +53,10 @@ def related_classes(overlay: Overlay) -> list[str]:
     Changed classes without tests, and tests that cannot run here, are entered in the session's result.
     """
     left_out, listed = overlay.session.result.left_out, selection(level=0)
-    found = tests_of(changed_classes(overlay.custom.custom_patches), overlay.tests)
-    left_out |= {name.replace("/", "."): "Kafka has no test for it" for name, tests in found.items() if not tests}
+    found = related_tests(changed_classes(overlay.custom.custom_patches), overlay.tests)
+    left_out |= {
+        name.replace("/", "."): "none of Kafka's tests names this class" for name, tests in found.items() if not tests
+    }
     names = []
     for name in dict.fromkeys(name for rank in zip_longest(*found.values()) for name in rank if name):
         if reason := listed.reason_to_skip(name.replace("/", ".")):

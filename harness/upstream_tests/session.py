@@ -68,17 +68,20 @@ class Session:
 
     def record(self, title: str, text: str) -> None:
         """Appends a section to the log."""
+        self.result.log.parent.mkdir(parents=True, exist_ok=True)
         with self.result.log.open("a", encoding="utf-8", errors="replace") as log:
             log.write(f"=== {title}\n{text}\n")
+
+    def finish(self) -> SuiteResult:
+        """Ends the log with the result, and returns the result."""
+        self.record(self.result.summary(), "\n".join(self.result.lines()))
+        return self.result
 
 
 @contextlib.contextmanager
 def open_session(log: Path, progress: Progress, seconds: float | None = None) -> Iterator[Session]:
-    """Starts a new log, which ends with the result."""
-    log.parent.mkdir(parents=True, exist_ok=True)
-    log.write_bytes(b"")
+    """Deletes the log of an earlier session. The new one is created by its first section."""
+    log.unlink(missing_ok=True)
     deadline = math.inf if seconds is None else time.monotonic() + seconds
     with tempfile.TemporaryDirectory(prefix="rackspan-tests-", ignore_cleanup_errors=True) as work:
-        session = Session(Path(work), SuiteResult(log.absolute()), progress, deadline)
-        yield session
-        session.record(session.result.summary(), "\n".join(session.result.lines()))
+        yield Session(Path(work), SuiteResult(log.absolute()), progress, deadline)

@@ -86,11 +86,20 @@ class Trial:
         self._result.failed |= {f"{self._name}.{test}": why for test, why in self._suspects.items()}
 
     def _try_base(self, tests: list[str]) -> None:
-        if tests and self._is_published:
+        if tests := [test for test in tests if self._is_published and not self._is_new(test)]:
             found = self._attempt(self._overlay.base, _methods(tests))
             for test in tests:
                 if found.failure or found.tests.get(test) == FAILED:
                     self._excuse(test, f"fails without the patches too: {found.failure or found.messages[test]}")
+
+    def _is_new(self, test: str) -> bool:
+        """True if neither the published class nor its superclasses have the test's method."""
+        published = self._overlay.tests
+        if not self._overlay.edits.files:
+            return False
+        lineage = published.lineage(self._internal_name)
+        classes = [name for name in published.modules if name.partition("$")[0] in lineage]
+        return not any(method.encode() in published.original(name) for method in _methods([test]) for name in classes)
 
     def _try_custom(self, tests: list[str]) -> None:
         if tests:

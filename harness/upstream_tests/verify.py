@@ -118,7 +118,8 @@ class _Work:
     def _evaluated(
         self, name: str, found: Mapping[Variant, ClassResult], again: ClassResult | None = None
     ) -> ClassComparison:
-        return evaluate(name, found[self._stock], found[self._patched], self._selection.differs, again)
+        stock, patched, listed = found[self._stock], found[self._patched], self._selection
+        return evaluate(name, stock, patched, listed.differs, again, rewritten=name in listed.rewritten)
 
     def _run(
         self, wanted: Mapping[Variant, list[str]], seconds: float, *, again: bool = False
