@@ -16,8 +16,9 @@ from spark_analysis.input import programs
 from spark_analysis.locations import Location, location
 from spark_analysis.progress import timed
 from spark_analysis.report import gate_file
-from spark_analysis.summaries import comparison, files
+from spark_analysis.summaries import comparison
 from spark_analysis.summaries import page as summary_page
+from spark_analysis.summaries.selection import Choices
 
 
 def main(argv: list[str] | None = None) -> int:
@@ -29,12 +30,14 @@ def main(argv: list[str] | None = None) -> int:
     report = verbs.add_parser("report", help="write report.html, report.json, tables and counts from run folders")
     report.add_argument(
         "runs",
-        nargs="+",
+        nargs="*",
         type=location,
         metavar="RUN",
-        help="run folder, a path or a URL; or a file with the output of kafka-producer-perf-test.sh or "
-        "kafka-consumer-perf-test.sh, a result of the OpenMessaging Benchmark, or a folder of such files",
+        help="run folder, a path or a URL; or a file with the output of kafka-producer-perf-test.sh, "
+        "kafka-consumer-perf-test.sh, kafka-e2e-latency.sh or rdkafka_performance, a result of the OpenMessaging "
+        "Benchmark, or a folder of such files",
     )
+    _add_grouping(report)
     report.add_argument(
         "--out", required=True, type=location, help="folder for report.html, report.json, tables, counts"
     )
@@ -106,6 +109,21 @@ def main(argv: list[str] | None = None) -> int:
         return error.code
 
 
+def _add_grouping(report: argparse.ArgumentParser) -> None:
+    group = report.add_argument_group(
+        "summaries of other tools",
+        "A PATTERN is a file, a folder or a quoted glob. Each value of a {} in it forms another group.",
+    )
+    each: dict[str, Any] = {"action": "append", "default": [], "metavar": "PATTERN"}
+    group.add_argument("--repeats", help="results that repeat one set-up; their median is shown", **each)
+    group.add_argument("--parallel", help="results of clients that ran at once; their throughput is added", **each)
+    group.add_argument("--baseline", help="the set-up that the others are compared with; default: the first", **each)
+    group.add_argument("--separate", action="store_true", help="do not guess repeats from the files' names")
+    group.add_argument(
+        "--relative-to", type=Path, default=Path(), metavar="FOLDER", help="start of relative patterns; default: ."
+    )
+
+
 def _run(options: argparse.Namespace) -> int:
     """Runs the verb. Modules that need Spark, or draw, are imported by the verbs that need them: their import takes a
     while, and `recompute` and `gates` work where Spark is not installed.
@@ -132,9 +150,8 @@ def _run(options: argparse.Namespace) -> int:
     if options.verb == "gates":
         gate_file.load(options.file)
         return OK
-    ignored: list[str] = []
-    if options.verb == "report" and (summaries := files.summary_files(options.runs, ignored)):
-        return _report_summaries(summaries, ignored, options)
+    if options.verb == "report" and _report_summaries(options):
+        return OK
     required = options.gate and gate_file.load(options.gate)
     from spark_analysis.report import gates
 
@@ -156,18 +173,31 @@ def _run(options: argparse.Namespace) -> int:
     return OK
 
 
-def _report_summaries(paths: list[Path], ignored: list[str], options: argparse.Namespace) -> int:
-    """Writes the report on the summaries of other tools, and prints its headline and path."""
-    if given := [f"--{name}" for name in ("gate", "master") if getattr(options, name)]:
+def _report_summaries(options: argparse.Namespace) -> bool:
+    """Writes the report on the summaries of other tools, and prints its headline and path. Its grouping and warnings
+    go to stderr. Returns False if the arguments are run folders.
+    """
+    folder = options.relative_to.absolute()
+    choices = Choices(options.repeats, options.parallel, options.baseline, options.separate, folder)
+    if not options.runs and not choices.patterns:
+        raise AnalysisError("nothing to report on", observed="no RUN", do="pass run folders or files", code=USAGE)
+    document = comparison.of_places(options.runs, choices)
+    unusable = ("repeats", "parallel", "baseline", "separate") if document is None else ("gate", "master")
+    if given := [f"--{name}" for name in unusable if getattr(options, name)]:
         raise AnalysisError(
-            f"{given[0]} cannot be used with the summaries of other tools",
-            observed=f"{len(paths)} file(s) and {' and '.join(given)}",
-            do=f"leave out {given[0]}, or pass run folders",
+            f"{given[0]} {'can only' if document is None else 'cannot'} be used with the summaries of other tools",
+            observed=f"{'no' if document is None else len(document['summaries'])} summaries and {' and '.join(given)}",
+            do=f"leave out {given[0]}, or pass {'result files' if document is None else 'run folders'}",
             code=USAGE,
         )
-    document = comparison.build(files.read(paths), ignored)
-    print(*document["headline"], summary_page.write(document, options.out), sep="\n")
-    return OK
+    if document is None:
+        return False
+    page = summary_page.write(document, options.out)
+    for kind, key in (("grouping", "grouping"), ("warning", "warnings")):
+        for text in document[key]:
+            print(f"{kind}: {text}", file=sys.stderr)
+    print(*document["headline"], page, sep="\n")
+    return True
 
 
 def _incomplete(skipped: list[dict[str, Any]], page: Location) -> AnalysisError:

@@ -30,6 +30,7 @@ from harness.distribution.build import fetch_object_store
 OBJECT_STORES = ("s3a://", "s3://")
 PAGE, TABLES, COUNTS = "report.html", "report.md", "counts"
 _ERROR = re.compile(r"^(.*)\n  observed: (.*)\n  do: +(.*)$", re.MULTILINE)
+_PANEL = "Summaries of other tools"
 BEGIN, END = "<!-- report -->", "<!-- end -->"
 
 
@@ -49,14 +50,20 @@ def runs_folder() -> Path:
     return output_root() / "runs"
 
 
+def _pattern(text: str, default: str) -> Any:
+    return typer.Option(
+        metavar="PATTERN", help=f"{text} Can be given several times.", show_default=default, rich_help_panel=_PANEL
+    )
+
+
 def report(
     runs: Annotated[
         list[str] | None,
         typer.Argument(
             metavar="FOLDER",
-            help="Run folders, as paths or URLs (s3a://BUCKET/FOLDER). Or files to compare with the first one: the "
-            "output of kafka-producer-perf-test.sh or kafka-consumer-perf-test.sh, JSON results of the OpenMessaging "
-            "Benchmark, or folders of them.",
+            help="Run folders, as paths or URLs (s3a://BUCKET/FOLDER). Or files to compare: the output of "
+            "kafka-producer-perf-test.sh, kafka-consumer-perf-test.sh, kafka-e2e-latency.sh or rdkafka_performance, "
+            "JSON results of the OpenMessaging Benchmark, or folders of them.",
             show_default="the newest benchmark or campaign",
         ),
     ] = None,
@@ -87,6 +94,28 @@ def report(
             show_default="no file",
         ),
     ] = None,
+    repeats: Annotated[
+        list[str] | None,
+        _pattern(
+            "Results that repeat one set-up, whose median is shown: a file, a folder or a quoted glob such as "
+            "'after-*.txt'. Each value of a {} in it forms another set-up.",
+            "guessed from the names",
+        ),
+    ] = None,
+    parallel: Annotated[
+        list[str] | None,
+        _pattern(
+            "Results of clients that ran at once, whose throughput is added. Each value of a {} forms another group, "
+            "as in 'run{}/producer-*.txt'.",
+            "none",
+        ),
+    ] = None,
+    baseline: Annotated[
+        list[str] | None, _pattern("A result of the set-up that the others of its tool are compared with.", "the first")
+    ] = None,
+    separate: Annotated[
+        bool, typer.Option("--separate", help="Do not guess repeats from the files' names.", rich_help_panel=_PANEL)
+    ] = False,
 ) -> None:
     """Write an HTML report from run folders: rejected and acknowledged records, latency and outages."""
     if runs and from_counts:
@@ -97,6 +126,17 @@ def report(
         )
     # Other files and folders are the summaries of other tools, which the analysis reads without Spark.
     summaries = not any(map(_is_run, runs or ())) and any(Path(run).exists() for run in runs or ())
+    patterns = {"--repeats": repeats, "--parallel": parallel, "--baseline": baseline}
+    grouping = [f"{option}={pattern}" for option, given in patterns.items() for pattern in given or ()]
+    grouping += ["--separate"] if separate else []
+    if grouping and (from_counts or any(map(_is_run, runs or ())) or not (runs or any(patterns.values()))):
+        option = grouping[0].partition("=")[0]
+        raise usage_error(
+            f"{option} can only be used with the summaries of other tools",
+            observed="--from-counts" if from_counts else "an argument is a run folder" if runs else "no file",
+            do=f"leave out {option}, or pass result files",
+        )
+    summaries = summaries or bool(grouping)
     if summaries and into:
         raise usage_error(
             "--into cannot be used with the summaries of other tools",
@@ -111,8 +151,8 @@ def report(
     progress = ConsoleProgress()
     if from_counts:
         made = recompute(from_counts, to or output_root() / "build" / "recomputed", progress, gate)
-    elif runs and summaries:
-        made = _compare_summaries(runs, to or output_root() / "build" / "report", progress, gate)
+    elif summaries:
+        made = _compare_summaries(runs or [], grouping, to or output_root() / "build" / "report", progress, gate)
     else:
         chosen = runs or [str(run) for run in newest(runs_folder())]
         install([JAVA], progress)
@@ -249,11 +289,12 @@ def recompute(counts: Path, to: Path, progress: Progress, gate: Path | None = No
     return _analysed(arguments, gate, progress, "report from counts", partial(_failure, str(counts)))
 
 
-def _compare_summaries(files: Sequence[str], to: Path, progress: Progress, gate: Path | None) -> Analysis:
+def _compare_summaries(
+    files: Sequence[str], grouping: Sequence[str], to: Path, progress: Progress, gate: Path | None
+) -> Analysis:
     arguments = ["report", *(str(Path(file).absolute()) for file in files), "--out", str(to.absolute())]
-    return _analysed(
-        arguments, gate, progress, f"report on {len(files)} file(s) or folder(s)", partial(_failure, "the files")
-    )
+    arguments += [*grouping, "--relative-to", str(Path.cwd())]
+    return _analysed(arguments, gate, progress, "report on summaries", partial(_failure, "the files"))
 
 
 def _failure(source: str, done: Finished) -> RackspanError:
@@ -283,7 +324,7 @@ def _analysed(
         if done.code and not missed:
             raise failure(done)
     for line in done.reported:
-        if "skipped" in line or "different version" in line:
+        if line.startswith(("grouping: ", "warning: ")) or "skipped" in line or "different version" in line:
             progress.note(line)
     return Analysis(Path(page), tuple(outcomes), missed)
 

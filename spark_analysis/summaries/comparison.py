@@ -5,21 +5,57 @@ from __future__ import annotations
 import statistics
 from collections.abc import Sequence
 from dataclasses import asdict
+from pathlib import Path
 from typing import Any
 
+from spark_analysis.locations import Location
+from spark_analysis.summaries import doubts, files, grouping, headline, selection
 from spark_analysis.summaries.perf_test import FAILED_RECORDS
-from spark_analysis.summaries.repeats import Setup, grouped
-from spark_analysis.summaries.summary import CONSUMER_PERF_TEST, MEASURES, OPENMESSAGING, PERF_TEST, Summary, number
+from spark_analysis.summaries.repeats import Setup
+from spark_analysis.summaries.selection import Choices
+from spark_analysis.summaries.summary import (
+    CONSUMER_PERF_TEST,
+    E2E_LATENCY,
+    MEASURES,
+    OPENMESSAGING,
+    PERF_TEST,
+    RDKAFKA_CONSUMER,
+    RDKAFKA_PRODUCER,
+    Summary,
+    listed,
+    number,
+)
 
 _LIMITS = (
-    "Whether a difference is real. Each file is one run, without alternating rounds or a control, so there is no "
+    "Whether a difference is real. The runs had neither alternating rounds nor a control, so there is no "
     "confidence interval and no verdict. Repeat each setting to see how much it varies.",
     "Whether acknowledged records were lost or duplicated. None of the tools compares them with the topic's contents.",
-    "Whether the runs are alike. The files record neither acks, the cluster's settings nor the load on the machines.",
+    "Whether the runs are alike. The files record neither the cluster's settings nor the load on the machines, and "
+    "have the client's settings only if they include its command line or its log.",
     "Percentiles over several runs or producers. Percentiles cannot be added or averaged, so repeats show the median "
     "and the range of their runs' figures.",
 )
+_PARALLEL_LATENCY = (
+    "The percentiles of parallel clients cannot be combined into one value. Each lies between the lowest and the "
+    "highest of the clients' values, and is shown as that range. The maximum is exact, and so is the average if the "
+    "files give the numbers of records."
+)
+_PARALLEL_RATE = (
+    "Whether parallel clients ran for the same period, unless the files have time stamps. The sum of their rates holds "
+    "only while all of them ran. Consumers in different groups read the same records, which the sum counts each time."
+)
+_NO_PERCENTILES = "Percentiles of rdkafka_performance. With -l it prints only an average and the extremes."
 _LIMITS_OF_TOOL = {
+    E2E_LATENCY: (
+        f"Throughput, or latency under load. {E2E_LATENCY} sends one record at a time, and waits until it has read it.",
+        f"Differences of percentiles below 1 ms. {E2E_LATENCY} rounds them down to whole milliseconds.",
+    ),
+    RDKAFKA_PRODUCER: (_NO_PERCENTILES, "The latency of a producer of rdkafka_performance without both -l and -u."),
+    RDKAFKA_CONSUMER: (
+        _NO_PERCENTILES,
+        "The time that rdkafka_performance needs to join its group. It starts its clock at the first record.",
+        "End-to-end latency more precise than the clocks of the producers' and consumers' machines.",
+    ),
     PERF_TEST: (
         f"The effect of errors, because {PERF_TEST} does not print its version. {FAILED_RECORDS}",
         f"The full effect of a stall. {PERF_TEST} times a record from its actual send, not from its scheduled time. "
@@ -42,99 +78,122 @@ _LIMITS_OF_TOOL = {
 }
 _TAILS = {"p50": 2, "p95": 20, "p99": 100, "p99.9": 1000}  # one record in so many is slower
 _ENOUGH_BEYOND = 100  # records beyond a percentile, as in the report on run folders
-_SAME_RATE = 1.1
 _COLD_START = 2.0
+_SOURCE = ("file", "line", "period")
 
 
-def build(runs: Sequence[Summary], ignored: Sequence[str] = ()) -> dict[str, Any]:
-    """The document. The first set-up of each tool is the baseline of its others. `ignored` files had no results."""
-    setups = grouped(runs)
-    typical = [setup.typical for setup in setups]
-    baselines = {run.tool: run for run in reversed(typical)}
-    pairs = [(run, baselines[run.tool]) for run in typical if run is not baselines[run.tool]]
+def of_places(places: Sequence[Location], choices: Choices) -> dict[str, Any] | None:
+    """The document for the arguments of `report`; None if they are run folders.
+
+    A pattern that selects none of the arguments' results adds the files that it names.
+    """
+    ignored: list[str] = []
+    paths = files.summary_files(places, ignored)
+    if places and not paths:
+        return None
+    runs, twice = files.read(paths), files.named_twice(paths)
+    unmatched = [each for each in choices.patterns if not selection.matching(each, runs, choices.folder)]
+    if more := [path for pattern in unmatched for path in selection.on_disk(pattern, choices.folder)]:
+        runs = files.read([*paths, *(path for each in more for path in files.summary_files([each], ignored))])
+    return build(runs, list(dict.fromkeys(ignored)), choices, twice)
+
+
+def build(
+    runs: Sequence[Summary], ignored: Sequence[str] = (), choices: Choices | None = None, notes: Sequence[str] = ()
+) -> dict[str, Any]:
+    """The document. `ignored` files had no results, and `notes` are further warnings about the input."""
+    choices = choices or Choices(folder=Path("/"))
+    arranged = grouping.arrange(runs, choices)
+    pairs = [(setup.typical, baseline.typical) for setup, baseline in arranged.pairs]
     compared = {run.tool for run, _ in pairs}
-    warnings = [f"{run.name}: {text}" for run in runs for text in _warnings(run)]
-    warnings += [text for run, baseline in pairs if not run.is_consumer for text in _unlike(run, baseline)]
-    warnings += _unlike_records([run for run in runs if run.is_consumer])
+    alone = [setup.typical for setup in arranged.setups if setup.typical.tool not in compared]
+    warnings = [*arranged.warnings, *notes, *doubts.of_grouping(arranged, runs, choices.guesses)]
+    warnings += [f"{run.name}: {text}" for run in runs for text in _warnings(run)]
+    warnings += doubts.of_record_sizes(runs)
     if ignored:
-        warnings.append(f"{len(ignored)} file(s) without results were ignored, starting with {', '.join(ignored[:5])}.")
-    if len(baselines) > 1:
+        warnings.append(f"{len(ignored)} file(s) or folder(s) were ignored: {listed(ignored)}.")
+    if len(arranged.baselines) > 1:
         warnings.append("The tools measure differently, so runs of different tools have no ratio.")
+    parallel = [repeat.total for setup in arranged.setups for repeat in setup.repeats if repeat.runs[1:]]
+    limits = [*_LIMITS, *([_PARALLEL_RATE] if parallel else ())]
+    limits += [text for tool in sorted(arranged.baselines) for text in _LIMITS_OF_TOOL[tool]]
+    has_bounds = any(total.least_latency_ms or total.least_end_to_end_ms for total in parallel)
     return {
         "kind": "summaries",
-        "headline": [_compared(*pair) for pair in pairs] + [_alone(run) for run in typical if run.tool not in compared],
+        "headline": [*(headline.sentence(*pair) for pair in pairs), *map(headline.sentence, alone)],
+        "grouping": [*arranged.sentences, *([_PARALLEL_LATENCY] if has_bounds else ())],
         "warnings": warnings,
-        "cannot_show": [*_LIMITS, *(text for tool in sorted(baselines) for text in _LIMITS_OF_TOOL[tool])],
-        "summaries": [asdict(run) for run in runs],
-        "setups": list(map(_setup, setups)),
+        "ignored": list(ignored),
+        "cannot_show": list(dict.fromkeys(limits)),
+        "summaries": list(map(_figures, runs)),
+        "sources": [{key: each[key] for key in ("name", *_SOURCE)} for each in map(asdict, runs)],
+        "parallel": list(map(_figures, parallel)),
+        "setups": [_setup(setup, arranged.baselines[setup.typical.tool]) for setup in arranged.setups],
         "ratios": [_ratios(*pair) for pair in pairs],
     }
 
 
-def _setup(setup: Setup) -> dict[str, Any]:
-    values = {name: [run.latency_ms[name] for run in setup.runs] for name in setup.typical.latency_ms}
-    rates = [run.records_per_s for run in setup.runs]
+def _figures(run: Summary) -> dict[str, Any]:
+    return {key: value for key, value in asdict(run).items() if key not in _SOURCE}
+
+
+def _setup(setup: Setup, baseline: Setup) -> dict[str, Any]:
+    typical, totals = setup.typical, [repeat.total for repeat in setup.repeats]
+    rates = [run.records_per_s for run in totals if run.records_per_s is not None]
+
+    def ranges(measures: dict[str, float], end_to_end: bool) -> dict[str, list[float]]:
+        ends = {name: [end for run in totals for end in run.bounds(name, end_to_end) or ()] for name in measures}
+        return {name: [min(each), max(each)] for name, each in ends.items()}
+
     return {
-        "name": setup.typical.name,
-        "tool": setup.typical.tool,
-        "records_per_s": setup.typical.records_per_s,
-        "range_records_per_s": [min(rates), max(rates)],
+        "name": typical.name,
+        "tool": typical.tool,
+        "is_baseline": setup is baseline,
+        "is_guessed": setup.is_guessed,
+        "records_per_s": typical.records_per_s,
+        "range_records_per_s": [min(rates), max(rates)] if rates else None,
         "runs": [run.name for run in setup.runs],
-        "latency_ms": setup.typical.latency_ms,
-        "range_ms": {name: [min(each), max(each)] for name, each in values.items()},
+        "repeats": [[run.name for run in repeat.runs] for repeat in setup.repeats],
+        "latency_ms": typical.latency_ms,
+        "least_latency_ms": typical.least_latency_ms,
+        "range_ms": ranges(typical.latency_ms, False),
+        "end_to_end_ms": typical.end_to_end_ms,
+        "least_end_to_end_ms": typical.least_end_to_end_ms,
+        "range_end_to_end_ms": ranges(typical.end_to_end_ms, True),
     }
 
 
-def _p99(run: Summary) -> str:
-    return f"{number(run.latency_ms['p99'])} ms" if "p99" in run.latency_ms else "unknown"
-
-
-def _alone(run: Summary) -> str:
-    if run.is_consumer:
-        return f"The consumer read {number(run.records_per_s)} records/s in {run.name}{_while_fetching(run)}."
-    return f"p99 latency is {_p99(run)} in {run.name}, at {number(run.records_per_s)} records/s."
-
-
-def _while_fetching(*runs: Summary) -> str:
-    rates = [number(run.fetch_records_per_s) for run in runs if run.fetch_records_per_s]
-    return f" ({' and '.join(rates)} without the time to join the group)" if len(rates) == len(runs) else ""
-
-
-def _compared(run: Summary, baseline: Summary) -> str:
-    if run.is_consumer:
-        return (
-            f"The consumer read {number(run.records_per_s)} records/s in {run.name}, compared with "
-            f"{number(baseline.records_per_s)} in {baseline.name}{_while_fetching(run, baseline)}."
-        )
-    return (
-        f"p99 latency is {_p99(run)} in {run.name}, compared with {_p99(baseline)} in {baseline.name}, "
-        f"at {number(run.records_per_s)} and {number(baseline.records_per_s)} records/s."
-    )
+def _ratio(above: float | None, below: float | None) -> float | None:
+    """None if a figure is missing or 0, which means below the tool's resolution."""
+    return above / below if above and below and above < below * 1e18 else None
 
 
 def _ratios(run: Summary, baseline: Summary) -> dict[str, Any]:
-    """A ratio is None if a latency is missing or 0, which means below the tool's resolution."""
-
-    def ratio(above: float | None, below: float | None) -> float | None:
-        return above / below if above and below and above < below * 1e18 else None
-
-    return {
+    """A latency of parallel clients that is known only as a range has a range of ratios, and no single ratio."""
+    found: dict[str, Any] = {
         "name": run.name,
         "tool": run.tool,
         "baseline": baseline.name,
-        "records_per_s": ratio(run.records_per_s, baseline.records_per_s),
-        "fetch_records_per_s": ratio(run.fetch_records_per_s, baseline.fetch_records_per_s),
-        "latency": {name: ratio(run.latency_ms.get(name), baseline.latency_ms.get(name)) for name in MEASURES},
+        "records_per_s": _ratio(run.records_per_s, baseline.records_per_s),
+        "fetch_records_per_s": _ratio(run.fetch_records_per_s, baseline.fetch_records_per_s),
     }
+    for key, end_to_end in (("latency", False), ("end_to_end", True)):
+        found[key], found[f"range_{key}"] = dict.fromkeys(MEASURES), {}
+        for name in MEASURES:
+            above, below = (each.bounds(name, end_to_end) or (None, None) for each in (run, baseline))
+            low, high = _ratio(above[0], below[1]), _ratio(above[1], below[0])
+            if low and high:
+                found[key][name], found[f"range_{key}"][name] = high if low == high else None, [low, high]
+    return found
 
 
 def _warnings(run: Summary) -> list[str]:
-    if run.is_consumer:
-        return run.warnings if run.records else ["No record was read.", *run.warnings]
-    if not run.latency_ms:
-        return ["No latency was measured, because no record was acknowledged.", *run.warnings]
+    if not run.has_figures:
+        nothing = "No latency was measured, because no record was acknowledged."
+        return ["No record was read." if run.is_consumer else nothing, *run.warnings]
     found = list(run.warnings)
-    if run.records and (thin := [name for name, one_in in _TAILS.items() if run.records < one_in * _ENOUGH_BEYOND]):
+    tails = {name: one_in for name, one_in in _TAILS.items() if name in run.latency_ms}
+    if run.records and (thin := [name for name, one_in in tails.items() if run.records < one_in * _ENOUGH_BEYOND]):
         found.append(f"{run.records:,} records are too few for a stable {thin[0]}.")
     if len(run.intervals_ms) >= 3:
         first, later = run.intervals_ms[0], statistics.median(run.intervals_ms[1:])
@@ -144,29 +203,3 @@ def _warnings(run: Summary) -> list[str]:
                 "afterwards, so the figures probably include a warm-up."
             )
     return found
-
-
-def _unlike_records(consumers: Sequence[Summary]) -> list[str]:
-    """A warning if consumers read records of different sizes."""
-    sizes = {
-        run.name: run.mib_per_s * 2**20 / run.records_per_s for run in consumers if run.mib_per_s and run.records_per_s
-    }
-    if not sizes or max(sizes.values()) <= _SAME_RATE * min(sizes.values()):
-        return []
-    ends = (
-        f"{number(sizes[name])} bytes in {name}"
-        for name in (min(sizes, key=sizes.__getitem__), max(sizes, key=sizes.__getitem__))
-    )
-    return [f"The average record has {' and '.join(ends)}, which also affects the rate."]
-
-
-def _unlike(run: Summary, baseline: Summary) -> list[str]:
-    """Reasons why the latencies of two runs were not measured under the same load."""
-    low, high = sorted((run.records_per_s, baseline.records_per_s))
-    differences = ["throughput"] if low and high > _SAME_RATE * low else []
-    for detail in ("record size, bytes", "topics", "partitions per topic", "producers per topic"):
-        if len({each.details[detail] for each in (run, baseline) if detail in each.details}) > 1:
-            differences.append(detail.removesuffix(", bytes"))
-    if not differences:
-        return []
-    return [f"{run.name} and {baseline.name} differ in {', '.join(differences)}, which also affects latency."]

@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
 
-from spark_analysis.summaries.summary import CONSUMER_PERF_TEST, Summary, number, printable, unreadable
+from spark_analysis.summaries.lines import DECIMAL, Line, Reading, decimal, moments
+from spark_analysis.summaries.summary import CONSUMER_PERF_TEST, Period, Summary, listed, number, printable, unreadable
 
 _COLUMNS = (
     "data.consumed.in.MB",
@@ -25,10 +26,12 @@ _COLUMNS = (
 )
 # The tool's own separator, and those with which a spreadsheet saves its output.
 _SEPARATORS = (", ", ";", "\t", ",")
-_DECIMAL = r"-?\d{1,20}(?:[.,\u066b]\d+)?|NaN|-?Infinity"
+_DECIMAL = rf"-?{DECIMAL}|NaN|-?Infinity"
 _WHOLE = r"-?\d{1,19}(?:[.,]0+)?"
 _PATTERNS = [re.compile(_WHOLE if name.endswith(("nMsg", "ms")) else _DECIMAL) for name in _COLUMNS]
-_ROW_START = re.compile(r"\d[.,\u066b]\d{4}, \d{1,20}[.,\u066b]\d")  # the first two figures, as the tool writes them
+_FIGURES = re.compile(r"[.,\u066b]\d{4}[,;] ?\d{1,20}[.,\u066b]\d")  # two decimals, as the tool writes them
+_FIGURES_IN_ROW = 2
+_DATE = re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d:\d{3}(?:[,;]|$)")  # the default format
 _TIMEOUT = re.compile(r"Exiting before consuming the expected number of \w+: timeout \((\d{1,19}) ms\)")
 _METRIC = re.compile(rf"consumer-[a-z-]+-metrics:([a-z-]+):\{{client-id=[^,}}]*\}} *: ({_DECIMAL})")
 _METRICS = {
@@ -38,7 +41,10 @@ _METRICS = {
     "fetch-throttle-time-avg": "average throttle time, ms",
     "rebalance-total": "rebalances",
 }
-_LONGEST_LINE = 2000
+_DO = (
+    f"let {CONSUMER_PERF_TEST} finish, and save its output unchanged; --show-detailed-stats prints no row for a run "
+    "that is shorter than --reporting-interval"
+)
 _LONG_JOIN = 0.1  # share of a run
 
 
@@ -65,6 +71,8 @@ class _Row:
 
 @dataclass
 class _Run:
+    header: int | None = None
+    last: Line | None = None
     rows: list[_Row] = field(default_factory=list)
     details: dict[str, str] = field(default_factory=dict)
     timeout_ms: int | None = None
@@ -73,65 +81,73 @@ class _Run:
         return not self.rows or (row.is_interval and self.rows[-1].is_interval and row.records > self.rows[-1].records)
 
 
-def recognises(text: str) -> bool:
-    """True if the text has the tool's header or one of its rows."""
-    return _COLUMNS[0] in text or any(map(_row, _lines(text)))
+def resembles(text: str) -> bool:
+    """True if a line looks like the tool's header or one of its rows."""
+    return _COLUMNS[0] in text or bool(_DATE.match(text) or _FIGURES.search(text) or _row(text))
 
 
-def read(name: str, text: str) -> list[Summary]:
-    """One summary for each run in the text; log lines between them are skipped. Raises AnalysisError without any."""
-    runs = [_Run()]
-    damaged: list[tuple[int, str]] = []
-    for line_number, line in enumerate(_lines(text), 1):
-        if _COLUMNS[0] in line:
-            _check_header(name, line_number, line)
-            runs.append(_Run())
-        elif row := _row(line):
+def parse(name: str, lines: Sequence[Line]) -> Reading:
+    """The runs that have a row. Raises AnalysisError for a header with other columns."""
+    found, runs = Reading(_DO), [_Run()]
+    for line in _in_standard_order(name, lines):
+        if _COLUMNS[0] in line.text:
+            runs.append(_Run(line.number))
+        elif row := _row(line.text):
             if not runs[-1].continues_with(row):
                 runs.append(_Run())
             runs[-1].rows.append(row)
-        elif timeout := _TIMEOUT.search(line):
+            runs[-1].last = line
+            if ", " in line.text and len(_FIGURES.findall(line.text)) > _FIGURES_IN_ROW:
+                found.damaged.append(line)  # it starts with the rest of another row
+        elif timeout := _TIMEOUT.search(line.text):
             # The warning precedes the row of a total, and follows the rows of intervals.
             if runs[-1].rows and not runs[-1].rows[-1].is_interval:
                 runs.append(_Run())
             runs[-1].timeout_ms = int(timeout[1])
-        elif "-metrics:" in line:
-            if (metric := _METRIC.search(line)) and metric[1] in _METRICS and math.isfinite(_float(metric[2])):
-                runs[-1].details[_METRICS[metric[1]]] = number(_float(metric[2]))
-        elif _ROW_START.search(line):
-            damaged.append((line_number, printable(line)))
-    found = [_summary(name, run) for run in runs if run.rows]
-    if not found and damaged:
-        observed = f"line {damaged[-1][0]} is incomplete or damaged: {damaged[-1][1]}"
-        raise unreadable(name, observed, f"let {CONSUMER_PERF_TEST} finish, and save its output unchanged")
-    if not found:
-        raise unreadable(
-            name,
-            f"it has the header of {CONSUMER_PERF_TEST} and no complete row of figures",
-            "let the tool finish, and save its output unchanged; --show-detailed-stats prints no row for a run that is "
-            "shorter than --reporting-interval",
+        elif "-metrics:" in line.text:
+            if (metric := _METRIC.search(line.text)) and metric[1] in _METRICS and math.isfinite(decimal(metric[2])):
+                runs[-1].details[_METRICS[metric[1]]] = number(decimal(metric[2]))
+        elif resembles(line.text):
+            found.damaged.append(line)
+    found.runs = [_summary(name, run, run.last) for run in runs if run.last]
+    empty = [str(run.header) for run in runs if run.header and not run.rows]
+    headerless = sum(not run.header for run in runs if run.rows)
+    if empty and headerless >= len(empty) and runs[-1].rows and not runs[0].rows:
+        found.is_mixed = True
+        found.problems.append(
+            f"The header in line {empty[0]} is followed by another, so several consumers may have run in parallel."
         )
-    if damaged:
-        found[-1].warnings.append(f"{len(damaged)} damaged line(s) were skipped, starting at line {damaged[0][0]}.")
-    if empty := sum(not run.rows for run in runs[1:]):
-        found[-1].warnings.append(f"{empty} run(s) in the file have no figures and are left out.")
-    return found if len(found) == 1 else [replace(run, name=f"{name}, run {n}") for n, run in enumerate(found, 1)]
-
-
-def _lines(text: str) -> list[str]:
-    return [line[:_LONGEST_LINE] for line in re.split(r"\r\n|\r|\n", text)]
+    elif empty:
+        found.problems.append(
+            f"{len(empty)} run(s) in the file have no figures: no complete row follows the header in line "
+            f"{listed(empty)}."
+        )
+    return found
 
 
 def _cells(line: str, separator: str) -> list[str]:
     return [cell.strip().strip('"').strip() for cell in line.rstrip(" \t,;").split(separator)]
 
 
-def _check_header(name: str, line_number: int, line: str) -> None:
-    """Rows are read by position, so another order of the columns would be misread."""
-    if not any(tuple(_cells(line, separator)[-len(_COLUMNS) :]) == _COLUMNS for separator in _SEPARATORS):
+def _in_standard_order(name: str, lines: Sequence[Line]) -> Iterator[Line]:
+    """The lines, with the columns that a spreadsheet has moved or added put back, because rows are read by position."""
+    header, names, separator, rows = None, [""], "", 0
+    for line in lines:
+        if _COLUMNS[0] in line.text:
+            if header and not rows:
+                break
+            splits = [(_cells(line.text, each), each) for each in _SEPARATORS]
+            names, separator = max(splits, key=lambda split: len({*_COLUMNS} & {*split[0]}))
+            header, rows = None if tuple(names[-len(_COLUMNS) :]) == _COLUMNS else line, 0
+        elif header and (cells := dict(zip(names, _cells(line.text, separator), strict=False))).keys() >= {*_COLUMNS}:
+            before = [cells.get("start.time", cells.get("time", "")), cells.get("end.time", cells.get("threadId", ""))]
+            text = ", ".join([*before, *(cells[column] for column in _COLUMNS)])
+            line, rows = line._replace(text=text), rows + bool(_row(text))
+        yield line
+    if header and not rows:
         raise unreadable(
             name,
-            f"line {line_number} has other columns than {CONSUMER_PERF_TEST} prints: {printable(line)}",
+            f"line {header.number} has other columns than {CONSUMER_PERF_TEST} prints: {printable(header.text)}",
             f"pass that tool's unchanged output, whose rows end with {', '.join(_COLUMNS)}",
         )
 
@@ -144,7 +160,7 @@ def _row(line: str) -> _Row | None:
         before, figures = cells[: -len(_COLUMNS)], cells[-len(_COLUMNS) :]
         if len(before) < 2 or not all(map(re.Pattern.fullmatch, _PATTERNS, figures)):
             continue
-        mib, mib_per_s, records, rate, join_ms, fetch_ms = map(_float, figures[:6])
+        mib, mib_per_s, records, rate, join_ms, fetch_ms = map(decimal, figures[:6])
         is_thread_id = len(before[-1]) == 1 and before[-1].isdecimal()
         row = _Row(is_thread_id, mib, mib_per_s, int(records), rate, int(join_ms), int(fetch_ms))
         if row.seconds > 0 and all(0 <= value < math.inf for value in (mib, mib_per_s, records, rate)):
@@ -152,16 +168,16 @@ def _row(line: str) -> _Row | None:
     return None
 
 
-def _float(text: str) -> float:
-    return float(re.sub(r"[,\u066b]", ".", text))
-
-
-def _summary(name: str, run: _Run) -> Summary:
+def _summary(name: str, run: _Run, line: Line) -> Summary:
     rows, last = run.rows, run.rows[-1]
     seconds = sum(row.seconds for row in rows)
     rate = sum(row.records_per_s * (row.seconds / seconds) for row in rows)
     mib_per_s = sum(row.mib_per_s * (row.seconds / seconds) for row in rows)
     found = Summary(name, CONSUMER_PERF_TEST, rate, {}, last.records, mib_per_s, details={"seconds": number(seconds)})
+    found.line, found.seconds = line.number, seconds
+    if dates := moments(line.text):
+        clock, end = dates[-1]
+        found.period = Period(clock, end - seconds, end)
     join_s = sum(row.join_ms for row in rows) / 1000
     # Some releases of the tool print a time stamp as the rebalance time, and a negative fetch time.
     if 0 <= join_s < seconds:

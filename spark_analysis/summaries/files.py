@@ -8,25 +8,21 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from spark_analysis import own_files
 from spark_analysis.errors import USAGE, AnalysisError
 from spark_analysis.locations import Location
-from spark_analysis.summaries import consumer_perf_test, openmessaging, perf_test, repeats
-from spark_analysis.summaries.summary import (
-    CONSUMER_PERF_TEST,
-    OPENMESSAGING,
-    PERF_TEST,
-    Summary,
-    printable,
-    unreadable,
-)
+from spark_analysis.summaries import formats, repeats
+from spark_analysis.summaries.summary import Summary, printable, unreadable
 
 LARGEST_BYTES = 64 << 20
-_DO = f"pass run folders, the output of {PERF_TEST} or {CONSUMER_PERF_TEST}, or a result file of the {OPENMESSAGING}"
+# Notes and scripts, in which a part of a result is no reason to fail.
+_MAY_QUOTE_RESULTS = (".awk", ".html", ".ipynb", ".md", ".ps1", ".py", ".rst", ".sh", ".yaml", ".yml")
+_COMPRESSED = (b"\x1f\x8b", b"PK\x03\x04", b"\x28\xb5\x2f\xfd", b"\xfd7zXZ", b"BZh9")
 
 
 def summary_files(places: Sequence[Location], ignored: list[str] | None = None) -> list[Path]:
-    """The files that the places name, directly or as folders of results; none if they name run folders. The names of
-    the other files in such folders are added to `ignored`.
+    """The files that the places name, directly or as folders of results; none if they name run folders. Everything else
+    in such folders is added to `ignored`, by its name and with any special reason.
 
     Raises AnalysisError (exit code 2) for summaries beside run folders. Other files beside them are left to the report
     on run folders, which skips them.
@@ -48,9 +44,9 @@ def summary_files(places: Sequence[Location], ignored: list[str] | None = None) 
 
 def read(paths: Sequence[Path]) -> list[Summary]:
     """The runs in these files, in order. A file given twice counts once. Raises AnalysisError for the first bad one."""
-    unique: dict[Path, Path] = {}
+    unique: dict[str, Path] = {}
     for path in paths:
-        unique.setdefault(path.resolve(), path.absolute())
+        unique.setdefault(os.path.realpath(path), path.absolute())
     files = list(unique.values())
     patterns = list(map(Path, repeats.patterns(files)))
     found = []
@@ -58,36 +54,70 @@ def read(paths: Sequence[Path]) -> list[Summary]:
         runs = _read(path, _name(path, files))
         tools = [run.tool for run in runs]
         for run in runs:
+            run.file = os.path.normpath(path)
             if tools.count(run.tool) == 1 and patterns.count(pattern) > 1:  # several may each have other settings
                 run.pattern = _name(pattern, patterns, least=2 if pattern.stem == "*" else 1)
         found += runs
     return found
 
 
+def named_twice(paths: Sequence[Path]) -> list[str]:
+    """A warning for each file that several arguments lead to, through a folder, a link or the same name."""
+    names: dict[str, list[str]] = {}
+    for path in paths:
+        names.setdefault(os.path.realpath(path), []).append(_name(path, paths))
+    return [
+        f"{' and '.join(dict.fromkeys(each))}: The same file was passed {len(each)} times, and counts once."
+        for each in names.values()
+        if each[1:]
+    ]
+
+
 def _results_in(place: Location, ignored: list[str]) -> list[Location]:
-    """The result files below a local folder, by name, without those in hidden folders and in run folders."""
-    if not isinstance(place, Path):
+    """The result files below a local folder, by name, without hidden files, run folders and earlier reports."""
+    if not isinstance(place, Path) or not place.is_dir():
         return []
     found: list[Location] = []
-    for folder, subfolders, names in os.walk(place):
-        is_run = "events.jsonl" in names
-        subfolders[:] = [] if is_run else sorted(name for name in subfolders if not name.startswith("."))
-        for file in (Path(folder, name) for name in sorted(names) if not is_run and not name.startswith(".")):
-            if _looks_like_result(file):
-                found.append(file)
+
+    def ignore(path: Path, reason: str) -> None:
+        name = printable(str(Path(place.name, path.relative_to(place))), 1000)
+        ignored.append(f"{name} ({reason})" if reason else name)
+
+    walk = os.walk(place, onerror=lambda e: ignore(Path(e.filename), f"cannot be read: {e.strerror}"))
+    for folder, subfolders, names in walk:
+        if "events.jsonl" in names:
+            ignore(Path(folder), "a run folder, which needs its own report")
+            subfolders.clear()
+            continue
+        subfolders.sort()
+        for path in (Path(folder, name) for name in list(subfolders)):
+            if path.name.startswith(".") or path.is_symlink():
+                ignore(path, "a link to a folder" if path.is_symlink() else "hidden")
+                subfolders.remove(path.name)
+        own = (own_files.LIST, *own_files.PAGES) if own_files.LIST in names else ()
+        for path in (Path(folder, name) for name in sorted(names) if name not in own):
+            if (reason := _reason_to_ignore(path)) is None:
+                found.append(path)
             else:
-                ignored.append(printable(str(file.relative_to(place))))
+                ignore(path, reason)
     return found
 
 
-def _looks_like_result(file: Path) -> bool:
-    """True also for a damaged result, which is then an error."""
-    with suppress(AnalysisError):
-        text = _text(file, file.name) if file.is_file() else ""
-        is_perf_test = perf_test.recognises(text) and "ms avg latency" in text
-        is_openmessaging = openmessaging.recognises(text) and '"publishRate"' in text
-        return is_perf_test or is_openmessaging or consumer_perf_test.recognises(text)
-    return False
+def _reason_to_ignore(file: Path) -> str | None:
+    """None for a result, also for a damaged one, which is then an error. Empty for any other ordinary file."""
+    if file.name.startswith("."):
+        return "hidden"
+    if not file.is_file():
+        return "a broken link or a special file"
+    try:
+        text = _text(file, file.name)
+        if not formats.is_result(text):
+            return "" if text.strip() else "empty"
+        if file.suffix in _MAY_QUOTE_RESULTS:
+            formats.read(file.name, text)
+    except AnalysisError as e:
+        return e.observed
+    return None
 
 
 def _name(path: Path, paths: Sequence[Path], least: int = 1) -> str:
@@ -105,30 +135,21 @@ def _is_summary(path: Path) -> bool:
 
 
 def _read(path: Path, name: str) -> list[Summary]:
-    text = _text(path, name)
-    # Log lines in JSON may precede the output of the perf tests, and a script may write that of both to one file.
-    if "aggregatedPublishLatency" not in text:
-        runs = perf_test.read(name, text) if perf_test.recognises(text) else []
-        if consumer_perf_test.recognises(text):
-            runs += consumer_perf_test.read(f"{name}, consumer" if runs else name, text)
-        if runs:
-            return runs
-    if openmessaging.recognises(text):
-        return [openmessaging.read(name, text)]
-    first = text.strip().partition("\n")[0]
-    raise unreadable(
-        name, f"no results in it; it begins with: {printable(first, 100)}" if first else "it is empty", _DO
-    )
+    return formats.read(name, _text(path, name))
 
 
 def _text(path: Path, name: str) -> str:
-    """UTF-16, which PowerShell's redirection writes, or UTF-8. Log lines in other encodings are harmless."""
+    """UTF-16, which PowerShell's redirection writes, or UTF-8. Any other byte is read as Latin-1."""
     try:
         with path.open("rb") as file:
             data = file.read(LARGEST_BYTES + 1)
     except OSError as e:
-        raise unreadable(name, f"{printable(str(path), 1000)}: {e.strerror}", _DO) from e
+        raise unreadable(name, f"{printable(str(path), 1000)}: {e.strerror}", formats.DO) from e
+    if data.startswith(_COMPRESSED):
+        raise unreadable(name, "it is compressed", "unpack it, and pass the text")
     if len(data) > LARGEST_BYTES:
         raise unreadable(name, f"it is larger than {LARGEST_BYTES >> 20} MiB", "remove the log lines from it")
-    wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    return data.decode("utf-16" if wide else "utf-8-sig", errors="replace")
+    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return data.decode("utf-16", errors="replace")
+    text = data.decode("utf-8-sig", errors="surrogateescape")
+    return text if text.isascii() else text.translate({0xDC00 + byte: byte for byte in range(128, 256)})

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import json
 import statistics
+from collections import Counter
 from collections.abc import Mapping
+from functools import partial
 from typing import Any
 
-from spark_analysis.summaries.summary import OPENMESSAGING, Summary, number, printable, unreadable
+from spark_analysis.summaries.summary import OPENMESSAGING, RECORD_SIZE, Summary, number, printable, unreadable
 
 _PUBLISH, _END_TO_END = "aggregatedPublishLatency", "aggregatedEndToEndLatency"
 _SUFFIXES = {"average": "Avg", "p50": "50pct", "p95": "95pct", "p99": "99pct", "p99.9": "999pct", "maximum": "Max"}
@@ -15,7 +17,7 @@ _DELAY = "aggregatedPublishDelayLatency99pct"  # in microseconds, unlike the lat
 _DETAILS = {
     "workload": "workload",
     "driver": "driver",
-    "messageSize": "record size, bytes",
+    "messageSize": RECORD_SIZE,
     "topics": "topics",
     "partitions": "partitions per topic",
     "producersPerTopic": "producers per topic",
@@ -33,7 +35,7 @@ def recognises(text: str) -> bool:
 def read(name: str, text: str) -> Summary:
     """The summary of the run. Raises AnalysisError that names the line or the field."""
     try:
-        result = json.loads(text)
+        result = json.loads(text, object_pairs_hook=partial(_without_duplicates, name))
     except json.JSONDecodeError as e:
         raise unreadable(name, f"invalid JSON at line {e.lineno}, column {e.colno}: {e.msg}", _DO) from e
     except (RecursionError, ValueError) as e:
@@ -54,8 +56,11 @@ def read(name: str, text: str) -> Summary:
         mib_per_s=rate * size / 2**20 if size else None,
         end_to_end_ms=_latencies(name, result, _END_TO_END),
         intervals_ms=[value for value in _series(name, result, "publishLatencyAvg") if value],
-        details={label: printable(str(result[key])) for key, label in _DETAILS.items() if result.get(key) is not None},
+        details={label: _text(result[key]) for key, label in _DETAILS.items() if result.get(key) is not None},
     )
+    run.details["reporting intervals"] = f"{len(rates):,}"
+    if missing := len(result["publishRate"]) - len(rates):
+        run.warnings.append(f"{missing} value(s) of publishRate are null or NaN, and are not part of the rate.")
     if errors := [value for value in _series(name, result, "publishErrorRate") if value]:
         run.warnings.append(
             f"Sends failed in {len(errors)} of {len(rates)} intervals, at up to {number(max(errors))} records/s. "
@@ -71,6 +76,19 @@ def read(name: str, text: str) -> Summary:
                 "latency does not include."
             )
     return run
+
+
+def _without_duplicates(name: str, fields: list[tuple[str, Any]]) -> dict[str, Any]:
+    """A JSON object. A second value of a field that is read would silently replace the first."""
+    for key, count in Counter(key for key, _ in fields).items():
+        if count > 1 and (key in _DETAILS or key.startswith(("publish", "aggregated"))):
+            raise unreadable(name, f"the JSON has the field {printable(key)} {count} times", _DO)
+    return dict(fields)
+
+
+def _text(value: Any) -> str:
+    """A detail as it is compared between runs, so that 1024.0 equals 1024."""
+    return printable(str(int(value) if isinstance(value, float) and value.is_integer() else value))
 
 
 def _value(name: str, key: str, value: Any) -> float | None:

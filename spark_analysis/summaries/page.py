@@ -13,10 +13,15 @@ from spark_analysis import own_files, report
 from spark_analysis.html_templates import rendered
 from spark_analysis.locations import Location
 from spark_analysis.report import markdown_table
-from spark_analysis.summaries.summary import CONSUMER_PERF_TEST, MEASURES, number
+from spark_analysis.summaries.summary import CONSUMERS, E2E_LATENCY, MEASURES, between, number, printable
 
 _TEMPLATE = Path(report.__file__).parent / "templates" / "summaries.html.j2"
 _CHARTED = ("p50", "p99", "p99.9")
+# The title of each kind of latency, the key of its figures, and that of their range over repeats.
+_LATENCIES = (
+    ("Producer latency", "latency_ms", "range_ms"),
+    ("End-to-end latency", "end_to_end_ms", "range_end_to_end_ms"),
+)
 
 
 @dataclass(frozen=True)
@@ -26,6 +31,7 @@ class Table:
     title: str
     head: Sequence[str]
     rows: Sequence[Sequence[str]]
+    has_figures: bool = True
 
 
 def write(document: dict[str, Any], out: Location) -> Location:
@@ -41,74 +47,144 @@ def _cell(value: float | None) -> str:
     return "-" if value is None else number(value)
 
 
+def _latency(row: dict[str, Any], key: str, name: str) -> str:
+    """A latency, or the bounds of one of parallel clients."""
+    return between(row[f"least_{key}"].get(name, row[key][name]), row[key][name]) if name in row[key] else "-"
+
+
+def _ratio(row: dict[str, Any], key: str, name: str) -> str:
+    return between(*row[f"range_{key}"][name]) if name in row[f"range_{key}"] else "-"
+
+
+def _pair(row: dict[str, Any]) -> str:
+    return f"{row['name']} / {row['baseline']}"
+
+
 def _tables(document: dict[str, Any]) -> list[Table]:
     runs = document["summaries"]
-    writers, setups, compared = (_of_producers(document[key]) for key in ("summaries", "setups", "ratios"))
-
-    def latencies(key: str) -> list[list[str]]:
-        return [[run["name"], *(_cell(run[key].get(name)) for name in MEASURES)] for run in runs if run[key]]
-
-    def ratios(row: dict[str, Any]) -> list[str]:
-        values = [*(row["latency"][name] for name in MEASURES), row["records_per_s"]]
-        return [f"{row['name']} / {row['baseline']}", *map(_cell, values)]
-
-    def spread(setup: dict[str, Any], name: str) -> str:
-        ends = " to ".join(map(number, setup["range_ms"].get(name, ())))
-        return f"{number(setup['latency_ms'][name])} ({ends})" if ends else "-"
-
-    repeats = [[s["name"], *(spread(s, name) for name in MEASURES)] for s in setups if s["runs"][1:]]
-    throughput = [[r["name"], *(_cell(r[key]) for key in ("records_per_s", "mib_per_s", "records"))] for r in writers]
-    details = dict.fromkeys(name for run in runs for name in run["details"])
     described = [["tool", *(run["tool"] for run in runs)]]
-    described += [[name, *(run["details"].get(name, "-") for run in runs)] for name in details]
+    details = [
+        run["details"] | run["settings"] | ({"client id": run["client_id"]} if run["client_id"] else {}) for run in runs
+    ]
+    names = dict.fromkeys(name for each in details for name in each)
+    described += [[name, *(each.get(name, "-") for each in details)] for name in names]
     return [
-        Table("Producer latency of repeats: median and range, ms", ["set-up", *MEASURES], repeats),
-        Table("Producer latency, ms", ["run", *MEASURES], latencies("latency_ms")),
-        Table("End-to-end latency, ms", ["run", *MEASURES], latencies("end_to_end_ms")),
-        Table("Throughput", ["run", "records/s", "MiB/s", "records"], throughput),
-        Table("Ratios", ["runs", *MEASURES, "records/s"], list(map(ratios, compared))),
+        *(table for kind in _LATENCIES for table in _latency_tables(document, *kind)),
+        *_producer_tables(document),
         *_consumer_tables(document),
+        Table(
+            "Ratios of end-to-end latency",
+            ["runs", *MEASURES],
+            [
+                [_pair(row), *(_ratio(row, "end_to_end", name) for name in MEASURES)]
+                for row in document["ratios"]
+                if row["range_end_to_end"]
+            ],
+        ),
+        _grouping_table(document),
         Table("Details", ["", *(run["name"] for run in runs)], described),
+        Table("Ignored files and folders", ["name"], [[name] for name in document["ignored"]]),
+    ]
+
+
+def _grouping_table(document: dict[str, Any]) -> Table:
+    source = {run["name"]: run for run in document["sources"]}
+    rows = [
+        [
+            name,
+            setup["name"] + (", baseline" if setup["is_baseline"] else ""),
+            str(n),
+            printable(source[name]["file"], 1000) + (f", line {source[name]['line']}" if source[name]["line"] else ""),
+        ]
+        for setup in document["setups"]
+        for n, repeat in enumerate(setup["repeats"], 1)
+        for name in repeat
+    ]
+    return Table("Set-up and source of each run", ["run", "set-up", "repeat", "source"], rows, has_figures=False)
+
+
+def _latency_tables(document: dict[str, Any], title: str, key: str, range_key: str) -> list[Table]:
+    def spread(setup: dict[str, Any], name: str) -> str:
+        ends = " to ".join(map(number, setup[range_key].get(name, ())))
+        return f"{_latency(setup, key, name)} ({ends})" if ends else "-"
+
+    setups = [setup for setup in document["setups"] if setup["repeats"][1:] and setup[key]]
+    runs = [run for run in (*document["parallel"], *document["summaries"]) if run[key]]
+    repeats = [[setup["name"], *(spread(setup, name) for name in MEASURES)] for setup in setups]
+    latencies = [[run["name"], *(_latency(run, key, name) for name in MEASURES)] for run in runs]
+    return [
+        Table(f"{title} of repeats: median and range, ms", ["set-up", *MEASURES], repeats),
+        Table(f"{title}, ms", ["run", *MEASURES], latencies),
     ]
 
 
 def _of_producers(rows: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
-    return [row for row in rows if row["tool"] != CONSUMER_PERF_TEST]
+    return [row for row in rows if row["tool"] not in (*CONSUMERS, E2E_LATENCY)]
 
 
 def _of_consumers(rows: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
-    return [row for row in rows if row["tool"] == CONSUMER_PERF_TEST]
+    return [row for row in rows if row["tool"] in CONSUMERS]
+
+
+def _rates_of_repeats(title: str, setups: Sequence[dict[str, Any]]) -> Table:
+    rows = [
+        [s["name"], *map(number, (s["records_per_s"], *s["range_records_per_s"]))] for s in setups if s["repeats"][1:]
+    ]
+    return Table(f"{title} of repeats, records/s", ["set-up", "median", "lowest", "highest"], rows)
+
+
+def _producer_tables(document: dict[str, Any]) -> list[Table]:
+    runs = _of_producers([*document["parallel"], *document["summaries"]])
+    throughput = [
+        [run["name"], *(_cell(run[key]) for key in ("records_per_s", "mib_per_s", "records"))] for run in runs
+    ]
+    ratios = [
+        [_pair(row), *(_ratio(row, "latency", name) for name in MEASURES), _cell(row["records_per_s"])]
+        for row in _of_producers(document["ratios"])
+    ]
+    return [
+        _rates_of_repeats("Throughput", _of_producers(document["setups"])),
+        Table("Throughput", ["run", "records/s", "MiB/s", "records"], throughput),
+        Table("Ratios", ["runs", *MEASURES, "records/s"], ratios),
+    ]
 
 
 def _consumer_tables(document: dict[str, Any]) -> list[Table]:
-    runs, setups, compared = (_of_consumers(document[key]) for key in ("summaries", "setups", "ratios"))
+    runs = _of_consumers([*document["parallel"], *document["summaries"]])
     rates = {"records_per_s": "records/s", "fetch_records_per_s": "records/s without joining"}
     figures = rates | {"mib_per_s": "MiB/s", "records": "records"}
-    repeats = [
-        [s["name"], *map(number, (s["records_per_s"], *s["range_records_per_s"]))] for s in setups if s["runs"][1:]
-    ]
     throughput = [[run["name"], *(_cell(run[key]) for key in figures)] for run in runs]
-    ratios = [[f"{row['name']} / {row['baseline']}", *(_cell(row[key]) for key in rates)] for row in compared]
+    ratios = [[_pair(row), *(_cell(row[key]) for key in rates)] for row in _of_consumers(document["ratios"])]
     return [
-        Table("Consumer throughput of repeats, records/s", ["set-up", "median", "lowest", "highest"], repeats),
+        _rates_of_repeats("Consumer throughput", _of_consumers(document["setups"])),
         Table("Consumer throughput", ["run", *figures.values()], throughput),
         Table("Ratios of consumers", ["runs", *rates.values()], ratios),
     ]
 
 
-def _bars(runs: Sequence[dict[str, Any]]) -> dict[str, list[dict[str, Any]]]:
-    """For each figure that several runs have, their values and the share of the highest."""
-    charts = {
-        (f"{name} latency", "ms"): [(run["name"], run["latency_ms"][name]) for run in runs if name in run["latency_ms"]]
-        for name in _CHARTED
-    }
-    charts["Consumer throughput", "records/s"] = [(run["name"], run["records_per_s"]) for run in _of_consumers(runs)]
+def _bars(setups: Sequence[dict[str, Any]]) -> dict[str, list[dict[str, Any]]]:
+    """For each figure that several set-ups have, their values, and both bounds as shares of the highest."""
+    charts: dict[tuple[str, str], list[tuple[str, float, float]]] = {}
+    for prefix, key in (("", "latency_ms"), ("End-to-end ", "end_to_end_ms")):
+        has_percentiles = any("p99" in setup[key] for setup in setups)
+        for name in _CHARTED if has_percentiles else ("average", "maximum"):
+            title = f"{prefix}{name} latency"
+            charts[title if has_percentiles else title.capitalize(), "ms"] = [
+                (s["name"], s[f"least_{key}"].get(name, s[key][name]), s[key][name]) for s in setups if name in s[key]
+            ]
+    for title, own in (("Throughput", _of_producers(setups)), ("Consumer throughput", _of_consumers(setups))):
+        charts[title, "records/s"] = [(setup["name"], setup["records_per_s"], setup["records_per_s"]) for setup in own]
     bars = {}
     for (title, unit), values in charts.items():
-        if len(values) > 1 and (highest := max(value for _, value in values)):
+        if len(values) > 1 and (highest := max(high for _, _, high in values)):
             bars[title] = [
-                {"name": run, "value": f"{number(value)} {unit}", "percent": round(100 * value / highest, 1)}
-                for run, value in values
+                {
+                    "name": name,
+                    "value": f"{between(low, high)} {unit}",
+                    "percent": round(100 * low / highest, 1),
+                    "uncertain": round(100 * (high - low) / highest, 1),
+                }
+                for name, low, high in values
             ]
     return bars
 
@@ -122,7 +198,7 @@ def _markdown(document: dict[str, Any], tables: Sequence[Table]) -> str:
     def listed(lines: Sequence[str]) -> str:
         return "\n".join(f"- {_escaped(line)}" for line in lines)
 
-    parts = [listed([*document["headline"], *document["warnings"]])]
+    parts = [listed([*document["headline"], *document["grouping"], *document["warnings"]])]
     for table in tables:
         rows = [list(map(_escaped, row)) for row in table.rows]
         parts += [f"## {table.title}", markdown_table.table(list(map(_escaped, table.head)), rows)]

@@ -5,8 +5,10 @@ from __future__ import annotations
 import math
 import re
 from collections import Counter
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
+from spark_analysis.summaries.lines import DECIMAL, Line, Reading, decimal, lines_of, may_match, results
 from spark_analysis.summaries.summary import PERF_TEST, Summary, number, printable, unreadable
 
 FAILED_RECORDS = (
@@ -14,14 +16,21 @@ FAILED_RECORDS = (
     "them out."
 )
 _MARKER = "records sent"
-# The tool groups no digits, so a comma inside a number is the decimal separator, as is U+066B in Arabic and Persian.
-_NUMBER = r"\d{1,20}(?:[.,\u066b]\d+)?|NaN|Infinity"
+_NUMBER = rf"{DECIMAL}|NaN|Infinity"
 _RESULT = re.compile(
-    rf"(?<![\d.,-])(?P<records>\d{{1,19}})(?P<steady> steady state)? {_MARKER}, (?P<rate>{_NUMBER}) records/sec "
+    # The tool groups no digits. The last group of a number that a user has grouped is not the number of records.
+    r"(?<![\d.,'\u2019-])(?!(?:(?<=^\d )|(?<=^\d\d )|(?<=^\d{3} )|(?<= \d{3} ))\d{3} )"
+    rf"(?P<records>\d{{1,19}})(?P<steady> steady state)? {_MARKER}, (?P<rate>{_NUMBER}) records/sec "
     rf"\((?P<mib>{_NUMBER}) MB/sec\), (?P<average>{_NUMBER}) ms avg latency, (?P<maximum>{_NUMBER}) (?:ms )?max latency"
     r"(?:\.|, (?P<p50>\d{1,10}) ms 50th, (?P<p95>\d{1,10}) ms 95th, (?P<p99>\d{1,10}) ms 99th, "
     r"(?P<p999>\d{1,10}) ms 99\.9th)"
 )
+_RESEMBLES = re.compile(
+    r"\d (?:steady state )?records sent(?:,? \d|,?$)|^\d+ (?:steady|rec)[a-z ]*$|\d records/sec \("
+    r"|\d ms (?:avg|max) latency|\d ms (?:50|95|99|99[.,]9)th",
+    re.IGNORECASE,
+)
+_WARM_UP = re.compile(r"Warmup first (\d{1,19}) records")
 _GROUPS = {"average": "average", "p50": "p50", "p95": "p95", "p99": "p99", "p99.9": "p999", "maximum": "maximum"}
 _METRIC = re.compile(rf"producer-metrics:([a-z-]+):\{{[^}}]*\}} *: ({_NUMBER})")
 _METRICS = {
@@ -33,15 +42,29 @@ _METRICS = {
 }
 # The first line of the stack trace that the tool prints for each failed record.
 _EXCEPTION = re.compile(r"org\.apache\.kafka\.[a-z.]+\.(\w+Exception)\b")
-_LONGEST_LINE = 2000
+_DO = f"let {PERF_TEST} finish, and save all of its output unchanged"
 
 
 @dataclass
 class _Pending:
     """The output since the last total."""
 
+    first_line: int = 0
+    records: int = 0
+    least_seconds: float = 0
     intervals_ms: list[float] = field(default_factory=list)
     exceptions: Counter[str] = field(default_factory=Counter)
+
+    def add(self, line: Line, progress: re.Match[str]) -> None:
+        self.first_line = self.first_line or line.number
+        self.records += int(progress["records"])
+        if (rate := decimal(progress["rate"])) >= 0:
+            self.least_seconds += int(progress["records"]) / (rate + 0.05)  # the rate is rounded to one decimal
+        self.intervals_ms += filter(math.isfinite, [decimal(progress["average"])])
+
+    def exceeds(self, run: Summary) -> bool:
+        """True if the progress lines cover more records or time than the total does."""
+        return self.records > (run.records or 0) or self.least_seconds > 1.1 * (run.seconds or math.inf) + 1
 
 
 def recognises(text: str) -> bool:
@@ -49,65 +72,91 @@ def recognises(text: str) -> bool:
     return _MARKER in text
 
 
+def resembles(text: str) -> bool:
+    """True if a line looks like a progress line or a total, or like a part of one."""
+    return may_match(text, (_MARKER, "records/sec", " latency", " ms 5", " ms 9")) and bool(_RESEMBLES.search(text))
+
+
 def read(name: str, text: str) -> list[Summary]:
     """One summary for each run in the text; log lines between them are skipped. Raises AnalysisError without any."""
-    runs: list[Summary] = []
-    pending = _Pending()
-    damaged: list[tuple[int, str]] = []
-    for line_number, whole in enumerate(re.split(r"\r\n|\r|\n", text), 1):
-        line = whole[:_LONGEST_LINE]
-        found = _RESULT.search(line) if _MARKER in line else None
-        if found and found["p50"] is None:
-            pending.intervals_ms += [value for value in [_float(found["average"])] if math.isfinite(value)]
-        elif found and found["steady"] and runs and not pending.intervals_ms:
-            runs[-1] = _without_warm_up(runs[-1], found)
-        elif found:
-            runs.append(_total(name, found, pending))
-            pending = _Pending()
-        elif _MARKER in line and "records/sec" in line:
-            damaged.append((line_number, printable(line)))
-        elif exception := _EXCEPTION.match(line):
+    return results(name, [parse(name, lines_of(text))])
+
+
+def parse(name: str, lines: Sequence[Line]) -> Reading:
+    """The runs that have a total."""
+    found, pending = Reading(_DO), _Pending()
+    warm_ups: set[int] = set()
+    whole: list[int] = []  # the runs whose steady-state total may still follow
+    for line in lines:
+        for result in _RESULT.finditer(line.text) if _MARKER in line.text else ():
+            if result["p50"] is None:
+                pending.add(line, result)
+            elif result["steady"] and (at := _whole_of(result, found.runs, whole, warm_ups, pending)) is not None:
+                found.runs[at] = _without_warm_up(found.runs[at], result)
+                whole.remove(at)
+            else:
+                whole += [] if result["steady"] else [len(found.runs)]
+                _add_total(found, replace(_figures(name, result), line=line.number), pending)
+                pending = _Pending()
+        if resembles(line.text) and resembles(_RESULT.sub("", line.text)):
+            found.damaged.append(line)
+        elif exception := _EXCEPTION.match(line.text):
             pending.exceptions[exception[1]] += 1
-        elif runs and (metric := _METRIC.search(line)):
-            _add_metric(runs[-1], metric[1], _float(metric[2]))
-    if not runs:
-        observed = f"{len(pending.intervals_ms)} progress line(s) and no total with percentiles"
-        observed += f"; line {damaged[-1][0]} is incomplete or damaged: {damaged[-1][1]}" if damaged else ""
-        raise unreadable(name, observed, f"let {PERF_TEST} finish, and save all of its output")
-    if damaged:
-        runs[-1].warnings.append(f"{len(damaged)} damaged line(s) were skipped, starting at line {damaged[0][0]}.")
-    if pending.intervals_ms:
-        runs[-1].warnings.append("The file ends with a run that has no total. That run is left out.")
-    return runs if len(runs) == 1 else [replace(run, name=f"{name}, run {n}") for n, run in enumerate(runs, 1)]
+        elif warm_up := _WARM_UP.search(line.text):
+            warm_ups.add(int(warm_up[1]))
+        elif found.runs and (metric := _METRIC.search(line.text)):
+            _add_metric(found.runs[-1], metric[1], decimal(metric[2]))
+    if pending.first_line and found.runs:
+        found.problems.append(f"The run that starts at line {pending.first_line} has no total, and is left out.")
+    elif pending.first_line:
+        found.problems.append(
+            f"A run with {len(pending.intervals_ms)} progress line(s) and no total starts at line {pending.first_line}."
+        )
+    return found
 
 
-def _float(text: str) -> float:
-    return float(re.sub(r"[,\u066b]", ".", text))
+def _whole_of(
+    steady: re.Match[str], runs: Sequence[Summary], whole: Sequence[int], warm_ups: set[int], pending: _Pending
+) -> int | None:
+    """The run to which a steady-state total belongs. Lines of another producer may lie between its two totals."""
+    for at in reversed(whole):
+        left_out = (runs[at].records or 0) - int(steady["records"])
+        if left_out in warm_ups or (left_out >= 0 and at == len(runs) - 1 and not pending.first_line):
+            return at
+    return None
 
 
 def _figures(name: str, found: re.Match[str]) -> Summary:
-    records, rate, mib = int(found["records"]), _float(found["rate"]), _float(found["mib"])
-    latencies = {measure: _float(found[group]) for measure, group in _GROUPS.items()}
+    records, rate, mib = int(found["records"]), decimal(found["rate"]), decimal(found["mib"])
+    latencies = {measure: decimal(found[group]) for measure, group in _GROUPS.items()}
     if records and not all(map(math.isfinite, [rate, mib, *latencies.values()])):
         raise unreadable(name, f"a total is not finite: {printable(found[0])}", "repeat the run with more records")
     if not records:
         return Summary(name, PERF_TEST, 0.0, {}, 0, 0.0)
-    return Summary(name, PERF_TEST, rate, latencies, records, mib)
+    return Summary(name, PERF_TEST, rate, latencies, records, mib, seconds=records / rate if rate > 1e-9 else None)
 
 
-def _total(name: str, found: re.Match[str], pending: _Pending) -> Summary:
-    run = replace(_figures(name, found), intervals_ms=pending.intervals_ms)
+def _add_total(found: Reading, run: Summary, pending: _Pending) -> None:
+    found.runs.append(run)
     if pending.exceptions:
         named = ", ".join(f"{count:,} {exception}" for exception, count in pending.exceptions.most_common(3))
         run.warnings.append(f"The output contains errors ({named}). {FAILED_RECORDS}")
-    return run
+    if pending.exceeds(run):
+        found.is_mixed = True
+        found.problems.append(
+            f"The progress lines from line {pending.first_line} cover more than the total in line {run.line}. Either "
+            "an earlier run was interrupted and is left out, or several producers wrote to the file at once, and their "
+            "totals belong in --parallel."
+        )
+    if not found.is_mixed:
+        run.intervals_ms = pending.intervals_ms
 
 
 def _without_warm_up(whole: Summary, found: re.Match[str]) -> Summary:
     """With --warmup-records, a second total covers only the records after the warm-up. It replaces the first."""
     steady = _figures(whole.name, found)
-    left_out = max(0, (whole.records or 0) - (steady.records or 0))
-    return replace(steady, details={"warm-up records left out": f"{left_out:,}"}, warnings=whole.warnings)
+    details = {"warm-up records left out": f"{(whole.records or 0) - (steady.records or 0):,}"}
+    return replace(steady, details=details, warnings=whole.warnings, seconds=whole.seconds, line=whole.line)
 
 
 def _add_metric(run: Summary, metric: str, value: float) -> None:

@@ -2,13 +2,27 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from spark_analysis.errors import ENVIRONMENT, AnalysisError
 
 PERF_TEST, OPENMESSAGING = "kafka-producer-perf-test.sh", "OpenMessaging Benchmark"
 CONSUMER_PERF_TEST = "kafka-consumer-perf-test.sh"
+E2E_LATENCY = "kafka-e2e-latency.sh"
+RDKAFKA_PRODUCER, RDKAFKA_CONSUMER = "rdkafka_performance (producer)", "rdkafka_performance (consumer)"
+CONSUMERS = (CONSUMER_PERF_TEST, RDKAFKA_CONSUMER)
+RECORD_SIZE = "record size, bytes"
 MEASURES = ("average", "p50", "p95", "p99", "p99.9", "maximum")
+
+
+@dataclass(frozen=True)
+class Period:
+    """The start and end of a run, in seconds. Only periods of the same clock can be compared."""
+
+    clock: str
+    start: float
+    end: float
 
 
 @dataclass
@@ -17,7 +31,8 @@ class Summary:
 
     name: str
     tool: str
-    records_per_s: float
+    # None if the tool does not measure it.
+    records_per_s: float | None
     latency_ms: dict[str, float]
     records: int | None = None
     mib_per_s: float | None = None
@@ -30,11 +45,34 @@ class Summary:
     pattern: str = ""
     # A consumer's rate without the time in which it joined its group.
     fetch_records_per_s: float | None = None
+    # The client's settings, if the file has its command line or its log.
+    settings: dict[str, str] = field(default_factory=dict)
+    client_id: str | None = None
+    # The duration, including any warm-up.
+    seconds: float | None = None
+    period: Period | None = field(default=None, compare=False)
+    # The file, and the line of the result in it.
+    file: str = field(default="", compare=False)
+    line: int | None = field(default=None, compare=False)
+    # Of clients that ran in parallel: the lower bounds of the percentiles. The figures above are the upper bounds.
+    least_latency_ms: dict[str, float] = field(default_factory=dict)
+    least_end_to_end_ms: dict[str, float] = field(default_factory=dict)
 
     @property
     def is_consumer(self) -> bool:
-        """True if the run read records and measured only their rate."""
-        return self.tool == CONSUMER_PERF_TEST
+        """True if the run only read records."""
+        return self.tool in CONSUMERS
+
+    @property
+    def has_figures(self) -> bool:
+        """False if no record was acknowledged or read."""
+        return bool(self.records or self.latency_ms or self.end_to_end_ms)
+
+    def bounds(self, measure: str, end_to_end: bool = False) -> tuple[float, float] | None:
+        """The lowest and the highest possible value of a latency. They are equal for a single client."""
+        most = (self.end_to_end_ms if end_to_end else self.latency_ms).get(measure)
+        least = self.least_end_to_end_ms if end_to_end else self.least_latency_ms
+        return None if most is None else (least.get(measure, most), most)
 
 
 def printable(text: str, limit: int = 200) -> str:
@@ -53,3 +91,15 @@ def number(value: float) -> str:
     digits = 0 if value >= 100 else 1 if value >= 10 else 2 if value >= 1 else 3
     text = f"{value:,.{digits}f}"
     return text.rstrip("0").rstrip(".") if digits else text
+
+
+def between(low: float, high: float) -> str:
+    """A range, or one figure if its ends look alike."""
+    return " to ".join(dict.fromkeys((number(low), number(high))))
+
+
+def listed(items: Sequence[str], limit: int = 8) -> str:
+    """An enumeration such as "a, b and c", which counts the items beyond the limit."""
+    shown = [*items[:limit], f"{len(items) - limit:,} more"] if len(items) > limit + 1 else list(items)
+    separator = "; " if any(", " in item for item in shown) else ", "
+    return " and ".join(filter(None, (separator.join(shown[:-1]), *shown[-1:])))

@@ -55,8 +55,9 @@ def test_other_locales_a_date_format_with_commas_no_header_and_a_timeout() -> No
         (HEADER + ROW).replace(", ", ","),
         (HEADER + ROW).replace(", ", "\t"),
         HEADER.replace(", ", ";") + ROW.replace(", ", ";").replace(".", ","),
+        "".join(",".join([*reversed(line.strip().split(", ")), "", "note\n"]) for line in (HEADER, ROW)),
     ],
-    ids=["no header", "log lines", "commas", "tabs", "semicolons"],
+    ids=["no header", "log lines", "commas", "tabs", "semicolons", "moved columns"],
 )
 def test_other_forms_of_a_file_change_nothing(tmp_path: Path, text: str) -> None:
     assert read(tmp_path, text, "utf-16") == files.read([TOTAL])

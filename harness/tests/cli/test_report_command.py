@@ -165,6 +165,21 @@ def test_run_folders_and_counts_together_are_refused(tmp_path: Path, monkeypatch
     assert error.observed == f"1 run folder(s) and --from-counts {tmp_path}"
 
 
+def test_grouping_options_are_passed_on_and_the_grouping_is_printed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    commands = answering(monkeypatch, 0, "report.html\n", ("grouping: a and b ran in parallel", "warning: [b] is cut"))
+    options = ["--parallel", "run{}/*", "--repeats", "-a*", "--repeats", "b*", "--baseline", "b1", "--separate"]
+    done = CliRunner().invoke(app, ["report", *options])
+    assert done.exit_code == 0 and "a and b ran in parallel" in done.stderr and "[b] is cut" in done.stderr
+    passed = ["--repeats=-a*", "--repeats=b*", "--parallel=run{}/*", "--baseline=b1", "--separate", "--relative-to"]
+    assert commands[0][-7:] == [*passed, str(tmp_path)]
+    for others in ([str(tmp_path)], ["--from-counts", str(tmp_path)], []):
+        error = CliRunner().invoke(app, ["report", *others, "--separate"]).exception
+        assert isinstance(error, RackspanError) and error.code == Exit.USAGE and "--separate" in error.what
+
+
 def test_summaries_of_other_tools_are_compared_without_java(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(report, "install", lambda *given: pytest.fail("no system package is needed"))
     monkeypatch.chdir(project_root() / "spark_analysis" / "tests" / "data" / "summaries")
