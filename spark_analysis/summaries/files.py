@@ -33,9 +33,10 @@ def summary_files(places: Sequence[Location], ignored: list[str] | None = None) 
     if len(local) == len(places):
         return local if files else []
     if summary := next((path for path in files if _is_summary(path)), None):
+        folder = next(str(place) for place in places if place not in local)
         raise AnalysisError(
             "run folders cannot be combined with the summaries of other tools",
-            observed=f"{printable(str(summary))} is a summary, and {len(places) - len(local)} argument(s) are folders",
+            observed=f"{printable(str(summary))} is a summary, and {printable(folder)} is a run folder or has none",
             do="write one report for the folders and another for the summaries",
             code=USAGE,
         )

@@ -140,16 +140,17 @@ def _baselines(runs: Sequence[Summary], setups: Sequence[Setup], choices: Choice
 
 
 def _combined(setup: Setup) -> Iterator[str]:
-    for repeat in setup.repeats:
-        if repeat.runs[1:]:
-            added = ", so their throughput is added" if repeat.total.records_per_s is not None else ""
-            yield f"{listed([run.name for run in repeat.runs])} ran in parallel (--parallel){added}."
-    if setup.repeats[1:]:
-        names = listed([repeat.total.name for repeat in setup.repeats])
-        if setup.is_guessed:
-            yield (
-                f"{names} are taken for repeats, because their names differ only in a counter or a time stamp. "
-                "Their median is shown."
-            )
-        else:
-            yield f"{names} are repeats (--repeats), so their median is shown."
+    has_rate = setup.typical.records_per_s is not None
+    names = listed([repeat.total.name for repeat in setup.repeats])
+    if setup.is_guessed:
+        yield (
+            f"{names} are taken for repeats, because their names differ only in a counter or a time stamp. "
+            "Their median is shown."
+        )
+    elif setup.repeats[1:]:
+        is_added = has_rate and len(setup.runs) > len(setup.repeats)
+        added = " Within each, the clients' throughput is added (--parallel)." if is_added else ""
+        yield f"{names} are repeats (--repeats), so their median is shown.{added}"
+    elif setup.runs[1:]:
+        added = ", so their throughput is added" if has_rate else ""
+        yield f"{listed([run.name for run in setup.runs])} ran in parallel (--parallel){added}."

@@ -75,6 +75,7 @@ def test_parallel_clients_add_their_rates_and_bound_their_percentiles(report: Re
         "p99 latency is between 8 and 12 ms in p-*.txt (2 in parallel), compared with 20 ms in alone.txt, "
         "at 4,000 and 3,000 records/s."
     ]
+    assert document["grouping"][0] == "p-1.txt and p-2.txt ran in parallel (--parallel), so their throughput is added."
     (total,), (ratios,) = document["parallel"], document["ratios"]
     assert (total["records"], total["latency_ms"]["average"], total["latency_ms"]["maximum"]) == (400_000, 5.5, 36)
     assert (ratios["latency"]["p99"], ratios["range_latency"]["p99"], ratios["latency"]["p50"]) == (None, [0.4, 0.6], 1)
@@ -102,6 +103,7 @@ def test_repeats_of_parallel_runs(report: Report, layout: str, options: str) -> 
     assert (old["records_per_s"], old["range_records_per_s"], new["records_per_s"]) == (2023, [2003, 2203], 4023)
     assert (old["least_latency_ms"]["p99"], old["latency_ms"]["p99"], old["range_ms"]["p99"]) == (12, 22, [11, 23])
     assert document["ratios"][0]["records_per_s"] == 4023 / 2023
+    assert "are repeats (--repeats)" in document["grouping"][0] and "throughput is added" in document["grouping"][0]
 
 
 def test_the_runs_of_one_file_can_be_selected(report: Report) -> None:
