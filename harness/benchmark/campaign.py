@@ -131,12 +131,14 @@ class Campaign:
         return replace(self, parts=tuple(parts))
 
 
-def load(name: str, model: type[Workload] = Workload) -> Campaign:
+def load(name: str, model: type[Workload] = Workload, *, on_stock: bool = False, cores: int | None = None) -> Campaign:
     """A shipped campaign or workload by name, or one in a file; `model` is the kind of its workloads.
 
+    An OpenMessaging workload is translated for stock Kafka if `on_stock`, and scaled down to `cores` if they are given.
     Raises RackspanError (exit code 2).
     """
-    path, data = _document(name, model)
+    target = openmessaging.Target(model is not Workload, on_stock, cores)
+    path, data = _document(name, target)
     if not isinstance(data, dict) or "parts" not in data:
         only = workload.checked(data, str(path), model)
         return Campaign(only.name, (only,))
@@ -148,16 +150,23 @@ def load(name: str, model: type[Workload] = Workload) -> Campaign:
         begin="begin with `apiVersion: rackspan/v1`, `name:` and `parts:`, as campaigns/near-far.yaml does",
         do="correct it; docs/reference/input-files.md describes the keys",
     )
-    parts = [(part.times, _part(path, data, number, part, model)) for number, part in enumerate(file.parts)]
+    parts = [(part.times, _part(path, data, number, part, model, target)) for number, part in enumerate(file.parts)]
     return Campaign(file.name, tuple(one for times, one in parts for _ in range(times)))
 
 
-def _document(name: str, model: type[Workload]) -> tuple[Path, object]:
+def _document(name: str, target: openmessaging.Target) -> tuple[Path, object]:
     path, data = workload.document(name)
-    return path, openmessaging.translated(path, data, existing=model is not Workload)
+    return path, openmessaging.translated(path, data, target)
 
 
-def _part(campaign: Path, written: dict[str, Any], number: int, part: Part, model: type[Workload]) -> AnyPart:
+def _part(
+    campaign: Path,
+    written: dict[str, Any],
+    number: int,
+    part: Part,
+    model: type[Workload],
+    target: openmessaging.Target,
+) -> AnyPart:
     where = f"parts.{number} of {campaign}"
     place = place_of(written, ["parts", number])
     line = f"line {place.line}: " if place else ""
@@ -169,7 +178,7 @@ def _part(campaign: Path, written: dict[str, Any], number: int, part: Part, mode
             return Outage(part.scenario)
         return Scorecard(sections=tuple(dict.fromkeys(part.sections))) if part.sections else Scorecard()
     by_path = workload.is_yaml(Path(part.workload))
-    path, data = _document(str(campaign.parent / part.workload) if by_path else part.workload, model)
+    path, data = _document(str(campaign.parent / part.workload) if by_path else part.workload, target)
     if isinstance(data, dict) and "parts" in data:
         raise usage_error(
             f"{where} is not valid", observed=f"{line}{path.name} is a campaign itself", do="list its workloads instead"

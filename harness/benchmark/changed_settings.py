@@ -9,6 +9,7 @@ from harness.spec.cluster_spec import ClusterSpec
 from harness.spec.profiles import SMALL_MACHINE, TIMEOUTS, internal_topics
 
 Row = dict[str, str]
+_BUFFER_KIB, _ALL_BUFFERS_KIB = 64 << 10, 512 << 10
 
 
 def rows(of: str, settings: Mapping[str, object], why: str, overridden: Container[str] = ()) -> list[Row]:
@@ -34,11 +35,20 @@ def of_cluster(spec: ClusterSpec) -> list[Row]:
     ]
 
 
+def buffer_kib(workload: Workload) -> int:
+    """The buffer of each producer. Many producers get less, so that their process holds them all when they are full."""
+    producers = workload.topic.count * workload.load.connections if workload.has_many_clients else 1
+    return workload.load.unanswered_kib or min(_BUFFER_KIB, _ALL_BUFFERS_KIB // producers)
+
+
 def of_producers(workload: Workload | None = None) -> list[Row]:
     """The load client's own producer settings, without those that every mode of the workload sets."""
     given = [set(workload.load.settings | mode.settings) for mode in workload.modes] if workload else [set()]
     own, kib = set.intersection(*given), workload.load.unanswered_kib if workload else None
-    buffer = {"max.block.ms": 60_000 if kib else 50, "buffer.memory": (kib or 64 << 10) << 10}
+    buffer = {
+        "max.block.ms": 60_000 if kib else 50,
+        "buffer.memory": (buffer_kib(workload) if workload else _BUFFER_KIB) << 10,
+    }
     return [
         *rows("producers", {"linger.ms": 0}, "each record is sent when it is due", own),
         *rows("producers", buffer, "closed loop" if kib else "a full buffer must not delay the schedule", own),

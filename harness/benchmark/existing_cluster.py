@@ -18,7 +18,7 @@ from harness.benchmark.changed_settings import of_producers
 from harness.benchmark.existing_workload import ExistingWorkload
 from harness.benchmark.leader_moves import LeaderMoves
 from harness.benchmark.load_clients import LoadClients, load_clients, priority
-from harness.benchmark.mode_run import ModeClients, client_jvm, producers
+from harness.benchmark.mode_run import ModeClients, client_jvm, consumed_by_groups, producers
 from harness.benchmark.modes import QUORUM, Mode
 from harness.benchmark.run import create_run, measure
 from harness.benchmark.tuner import Tuner
@@ -123,10 +123,10 @@ def run_existing(
         with progress.step(f"topics {prefix}* created"):
             created = {
                 name: topics.create(
-                    prefix + name, workload.topic.partitions, replication, workload.topic.settings | mode.topic
+                    prefix + name, workload.topic.partitions, replication, workload.topic.settings | mode.topic, number
                 )
                 for mode in workload.modes
-                for name in mode.topics
+                for name, number in workload.topics_of(mode).items()
             }
         policies = [topic["settings"].get("cleanup.policy", "") for topic in created.values()]
         if workload.load.keys is None and any("compact" in policy for policy in policies):  # the cluster's default
@@ -143,7 +143,8 @@ def run_existing(
             measure(run, workload, mode_runs, seed, progress, moves.check)
             run.update(spec=run.manifest["spec"] | {"warnings": [*spec["warnings"], *moves.warnings()]})
             with progress.step("clients stopped"):
-                load.stop()
+                consumed = consumed_by_groups(workload, load.stop())
+            run.update(spec=run.manifest["spec"] | {"consumed": consumed})
     return run.path
 
 
@@ -223,6 +224,12 @@ def _start(
     return _ExistingModeRun(mode, tuple(load.start(produce, cluster, **options) for produce in wanted(mode)))
 
 
+def _are_placed_apart(workload: ExistingWorkload, created: dict[str, dict[str, Any]]) -> bool:
+    numbers = {name: number for mode in workload.modes for name, number in workload.topics_of(mode).items()}
+    first: dict[int, list[list[int]]] = {}
+    return any(first.setdefault(numbers[name], each["replicas"]) != each["replicas"] for name, each in created.items())
+
+
 def _reported(workload: ExistingWorkload, cluster: _Connected, created: dict[str, dict[str, Any]]) -> dict[str, Any]:
     """The manifest's spec for the analysis: the workload with what the cluster made of it."""
     replicas = created[workload.modes[0].name]["replicas"]
@@ -247,6 +254,7 @@ def _reported(workload: ExistingWorkload, cluster: _Connected, created: dict[str
         "cluster_id": cluster.name,
         "replicas": replicas,
         "keys": workload.key_distribution,
+        "scale": workload.scale,
         "changed_settings": of_producers(workload),
-        "warnings": [_PLACED_APART] if any(topic["replicas"] != replicas for topic in created.values()) else [],
+        "warnings": [_PLACED_APART] if _are_placed_apart(workload, created) else [],
     }

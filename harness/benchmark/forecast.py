@@ -12,6 +12,7 @@ from harness.common.errors import usage_error
 VERDICT_ROUNDS, RECORDS_FOR = 6, {"p50": 200, "p99": 10_000}
 # Typical seconds on a small machine.
 _NODE_START_S, _CLIENT_START_S, _TURN_S, _RESTART_S = 3.0, 2.0, 0.3, 20.0
+_MANY_CLIENTS_S = 0.2  # more for each producer and consumer of several topics or groups
 _MAX_RECORDS = 53_000_000  # of a load client's record file, which is mapped as a whole
 _LONG_S = 1e7  # a client that counts needs no room for its records
 
@@ -31,6 +32,7 @@ def seconds(workload: Workload) -> float:
     nodes = 0 if isinstance(workload, ExistingWorkload) else sum(spec.racks.values()) + spec.controllers
     clusters = len({mode.cluster_key for mode in workload.modes})
     before = clusters * (nodes * _NODE_START_S + plan.warmup_in_turns) + modes * _CLIENT_START_S + plan.warmup
+    before += modes * _MANY_CLIENTS_S * workload.size.clients if workload.has_many_clients else 0
     return before + _search_seconds(workload) + plan.rounds * modes * block_seconds(workload)
 
 

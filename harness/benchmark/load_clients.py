@@ -17,7 +17,7 @@ from harness.distribution.locate import Distribution
 from harness.load.client import LoadClient
 from harness.load.command import Produce, Read, java_command, load_jar
 from harness.load.process import LoadProcess
-from harness.load.records import read_acks, read_histograms, read_polls, read_reads
+from harness.load.records import read_acks, read_histograms, read_polls, read_reads, with_topics
 from harness.load.resident import ResidentClient, resident_client
 from harness.run_folder.run_folder import RunFolder
 
@@ -27,6 +27,11 @@ PRIORITY = -15
 def priority() -> int:
     """Niceness for a client that measures: raised where this user may, else 0. The brokers share its CPUs."""
     return PRIORITY if os.geteuid() == 0 else 0
+
+
+def _start_seconds(produce: Produce) -> float:
+    """Its producers wait for their topics, and then its consumers."""
+    return max(60, 2 * produce.ready_seconds)
 
 
 class ClientTarget(Protocol):
@@ -81,7 +86,7 @@ class LoadClients:
         self._stack.enter_context(process)
         self._running[produce.producer] = process
         self._requested[produce.producer] = spec
-        line = process.wait_line("started", 60)
+        line = process.wait_line("started", _start_seconds(produce))
         self._run.event("note", "producer", "point", {**line, "cluster": cluster.name})
         return process
 
@@ -101,7 +106,7 @@ class LoadClients:
         with tempfile.TemporaryDirectory(dir=self._folder) as folder:
             args = replace(produce, out=Path(folder, "records"), control=True).args()
             with self._run_client(args, cluster, log, jvm=jvm, nice=nice, beside=beside, jars=jars) as client:
-                client.wait_line("started", 60)
+                client.wait_line("started", _start_seconds(produce))
                 yield client
 
     def _run_client(
@@ -131,9 +136,10 @@ class LoadClients:
             if requested.out.exists() and requested.histogram:
                 self._run.add_histograms(read_histograms(requested.out), name)
             elif requested.out.exists():
-                self._run.add_acks(read_acks(requested.out), name)
-            if requested.consumed.exists():
-                self._run.add_polls(read_polls(requested.consumed, name), name)
+                self._run.add_acks(with_topics(read_acks(requested.out), requested.topics), name)
+            for consumer, file in requested.consumers.items():
+                if file.exists():
+                    self._run.add_polls(with_topics(read_polls(file, consumer), requested.topics), consumer)
             if requested.transaction_records:
                 self._file_transactions(name)
 

@@ -1,4 +1,4 @@
-"""The load of a workload: rate, values and keys of the records that every mode sends."""
+"""The load of a workload: rate, values and keys of the records that every mode sends, and their consumers."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from typing import Any, Literal
 from pydantic import Field, model_validator
 
 from harness.benchmark.modes import LoadSettings
+from harness.benchmark.scale import MOST_CONSUMERS, MOST_PRODUCERS, MOST_RATE
 from harness.common.validation import Strict
 from yaml_input.errors import InvalidValue
 from yaml_input.located import overlaid, place_of
@@ -19,7 +20,7 @@ _LARGEST_FILE = 64 << 20  # each load client holds the file in its heap
 class Load(Strict):
     """Records per second, bytes of a value. Open loop: no record waits for the answer of another one."""
 
-    rate: float = Field(gt=0, le=100_000)
+    rate: float = Field(gt=0, le=MOST_RATE)
     size: Bytes = Field(200, ge=64, le=1_000_000)
     arrivals: Literal["fixed", "poisson"] = Field(
         "fixed",
@@ -29,8 +30,8 @@ class Load(Strict):
     connections: int = Field(
         1,
         ge=1,
-        le=100,
-        description="producers that share the rate: below level 3 a broker answers one request of a connection at a "
+        le=MOST_PRODUCERS,
+        description="producers of each topic: below level 3 a broker answers one request of a connection at a "
         "time, so each must send seldom enough that its records do not wait for one another",
     )
     unanswered_kib: Kibibytes | None = Field(
@@ -43,10 +44,14 @@ class Load(Strict):
     settings: LoadSettings = Field(default_factory=dict, description="settings of the producers of all modes")
     compressibility: Share = Field(0, ge=0, le=1, description="share of each value that is zeros, not random bytes")
     payload_file: str | None = Field(None, description="values are its lines in turn; relative to the workload's file")
-    keys: Literal["none", "uniform", "skewed"] | None = Field(
+    keys: Literal["none", "uniform", "skewed", "round-robin"] | None = Field(
         None, description="by default none, or uniform if a topic is compacted"
     )
     key_count: int = Field(10_000, ge=1, le=2_000_000_000, description="number of different keys")
+    spread: Literal["round-robin", "sticky"] | None = Field(
+        None,
+        description="partitions in turn, or by the producer's partitioner; by default in turn, if nothing needs that",
+    )
 
     @model_validator(mode="before")
     @classmethod
@@ -61,7 +66,7 @@ class Load(Strict):
     @model_validator(mode="after")
     def _records_fit(self) -> Load:
         if self.key_count != Load.model_fields["key_count"].default and self.keys in (None, "none"):
-            raise InvalidValue(["key_count"], "it needs `keys: uniform` or `keys: skewed`")
+            raise InvalidValue(["key_count"], "it needs `keys`: uniform, skewed or round-robin")
         if self.payload_file is None:
             return self
         for key in ("size", "compressibility"):
@@ -70,6 +75,13 @@ class Load(Strict):
         if problem := _unusable(Path(self.payload_file)):
             raise InvalidValue(["payload_file"], f"{self.payload_file} {problem}")
         return self
+
+
+class Consumers(Strict):
+    """The consumer groups of each topic. Every group reads every record."""
+
+    groups: int = Field(1, ge=1, le=MOST_CONSUMERS)
+    members: int = Field(1, ge=1, le=MOST_CONSUMERS, description="consumers of each group")
 
 
 def _unusable(file: Path) -> str:

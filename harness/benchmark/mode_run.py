@@ -7,10 +7,12 @@ from dataclasses import dataclass, replace
 from functools import partial
 from itertools import cycle, islice
 from pathlib import Path
+from typing import Any
 
 from confluent_kafka import KafkaException
 
 from harness.admin.topics import Topics
+from harness.benchmark.changed_settings import buffer_kib
 from harness.benchmark.forecast import schedule_seconds
 from harness.benchmark.load_clients import LoadClients, priority
 from harness.benchmark.tuner import Tuner
@@ -18,13 +20,15 @@ from harness.benchmark.workload import Mode, Workload
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError
 from harness.common.jvm_flags import QUICK
-from harness.load.client import LoadClient
+from harness.load.client import LoadClient, wait_consumed
 from harness.load.client import wait_answered as wait_answered
 from harness.load.command import Produce
 from harness.recording import electable_sets
 
 _JVM = {"quick": QUICK, "full": ("-XX:+UseSerialGC",)}
-_HEAP, _RAMP_HEAP = "-Xmx256m", "-Xmx640m"  # beyond what a mode can do, producers' buffers are full
+_HEAP_MIB, _RAMP_HEAP_MIB = 256, 640  # beyond what a mode can do, producers' buffers are full
+_FETCHED_MIB, _CLIENT_MIB = 256, 2  # heap for the backlog of all consumers, and for each client
+_READY_S, _READY_S_PER_CLIENT = 30, 0.5
 _HERE = ("local", "netns")  # backends whose processes are those of this machine
 
 
@@ -53,6 +57,8 @@ class ModeClients:
         """Waits until the paused clients have all their answers: the next mode must not share with their backlog."""
         for client in self.clients:
             wait_answered(client)
+        if "consumed" in self.client.totals():
+            wait_consumed(self.client)
 
     def require_acknowledged(self) -> None:
         """Raises RackspanError if every record that one of its clients has sent so far failed."""
@@ -71,7 +77,7 @@ class ModeClients:
 class ModeRun(ModeClients):
     """A mode with the cluster it writes to and its clients, warm and paused while others are measured.
 
-    `topics` asks no broker that a fault takes away.
+    `topics` asks no broker that a fault takes away. `topic_names` are those that it writes to.
     """
 
     mode: Mode
@@ -79,6 +85,7 @@ class ModeRun(ModeClients):
     topics: Topics
     clients: tuple[LoadClient, ...]
     replicas: int
+    topic_names: tuple[str, ...] = ()
 
     @property
     def is_here(self) -> bool:
@@ -87,7 +94,7 @@ class ModeRun(ModeClients):
 
     def swaps(self, from_ns: int, until_ns: int) -> int:
         """The number of swaps in the electable sets of its topics between two times, ns since the epoch."""
-        ids = {self.topics.id(topic) for topic in self.mode.topics}
+        ids = {self.topics.id(topic) for topic in self.topic_names}
         swapped = electable_sets.swaps(electable_sets.changes(self.cluster))
         return sum(change.topic_id in ids and from_ns <= change.t_ns < until_ns for change in swapped)
 
@@ -114,7 +121,7 @@ def current_leaders(mode_runs: Sequence[ModeRun]) -> dict[str, list[int]]:
         partitions = [partition for cluster in clusters.values() for partition in cluster.view().partitions]
     except RackspanError:
         return {}
-    leaders: dict[str, list[int]] = {topic: [] for mode_run in mode_runs for topic in mode_run.mode.topics}
+    leaders: dict[str, list[int]] = {topic: [] for mode_run in mode_runs for topic in mode_run.topic_names}
     for partition in sorted(partitions, key=lambda each: each.partition):
         if partition.topic in leaders:
             leaders[partition.topic].append(partition.leader)
@@ -131,10 +138,11 @@ def start_mode(
     broken = {n.id for n in workload.faulted(cluster.plan.brokers)}
     # A client that asks a paused broker for metadata waits for it: it never hears of one before it is warm.
     bootstrap = ",".join(n.endpoint for n in cluster.plan.brokers if n.id not in broken)
-    replicas = workload.replicas(cluster.plan.brokers, without=broken if mode.role == "unaffected" else set())
+    placed = partial(workload.replicas, cluster.plan.brokers, broken if mode.role == "unaffected" else set())
+    replicas = placed()
     cluster.backend.enter()  # another cluster may have a network of its own with the same addresses
     topics = Topics(bootstrap)
-    assignments = dict.fromkeys(mode.topics, replicas)
+    assignments = {topic: placed(number) for topic, number in workload.topics_of(mode).items()}
     if workload.topic.idle_partitions and mode.role != "control":  # a control must not burden the baseline's cluster
         assignments[f"{mode.name}.idle"] = list(islice(cycle(replicas), workload.topic.idle_partitions))
     for topic, assignment in assignments.items():
@@ -156,20 +164,29 @@ def start_mode(
         load.start(produce, cluster, jvm=jvm, nice=priority(), beside=leader)
         for produce in producers(workload, mode, bootstrap, seed)
     )
-    return ModeRun(mode, cluster, topics, clients, min(map(len, replicas)))
+    return ModeRun(mode, cluster, topics, clients, min(map(len, replicas)), tuple(workload.topics_of(mode)))
 
 
 def client_jvm(workload: Workload, kind: str) -> tuple[str, ...]:
     """The JVM options of a load client; `kind` is quick or full."""
-    return (*_JVM[kind], _RAMP_HEAP if workload.ramp else _HEAP)
+    heap = _RAMP_HEAP_MIB if workload.ramp else _HEAP_MIB
+    if workload.has_many_clients:
+        size = workload.size
+        buffers = size.topics * size.producers * buffer_kib(workload) >> 10
+        heap = max(heap, _HEAP_MIB + buffers + _FETCHED_MIB + _CLIENT_MIB * size.clients)
+    return (*_JVM[kind], f"-Xmx{heap}m")
+
+
+def consumed_by_groups(workload: Workload, summaries: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
+    """For each mode, the records that were acknowledged and that each group consumed; nothing without groups."""
+    keys = ("producer", "acked", "consumed_by_group")
+    return [{key: summary[key] for key in keys} for summary in summaries] if workload.consumers else []
 
 
 def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list[Produce]:
     """The producer of a mode that is measured, and its background producer where it has one."""
-    # A partitioner has no effect on records that name their partition. All modes must spread their records alike.
-    given = workload.producer_setting_names
-    keyed = workload.key_distribution != "none"
-    spread = "sticky" if keyed or any(name.startswith("partitioner.") for name in given) else "round-robin"
+    consumers, is_many = workload.consumers, workload.has_many_clients
+    buffer = {"buffer.memory": str(buffer_kib(workload) << 10)} if is_many else {}
     measured = Produce(
         mode.name,
         bootstrap,
@@ -183,20 +200,28 @@ def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list
         acks=mode.acks,
         connections=workload.load.connections,
         unanswered_kib=workload.load.unanswered_kib,
-        spread=spread,
+        spread=workload.spread,
         start_paused=True,
         close_seconds=20,
         histogram=workload.record == "histogram",
         consume=workload.consume,
-        properties=workload.load.settings | mode.settings,
+        properties=buffer | workload.load.settings | mode.settings,
         compressibility=workload.load.compressibility,
         payload_file=Path(workload.load.payload_file) if workload.load.payload_file else None,
         keys=workload.key_distribution,
         key_count=workload.load.key_count,
+        topic_count=workload.topic.count,
+        groups=consumers.groups if consumers else None,
+        members=consumers.members if consumers else None,
+        ready_seconds=_READY_S + (_READY_S_PER_CLIENT * workload.size.clients if is_many else 0),
     )
     if mode.background is None:
         return [measured]
     acks, rate = mode.background.acks, mode.background.rate
     name, topic = f"{mode.name}-background", mode.topics[-1]
     # Another seed: with the same one both would draw their gaps from the same numbers.
-    return [measured, replace(measured, producer=name, topic=topic, acks=acks, rate=rate, seed=seed + 1)]
+    count = 1 if mode.background.own_topic else workload.topic.count
+    return [
+        measured,
+        replace(measured, producer=name, topic=topic, topic_count=count, acks=acks, rate=rate, seed=seed + 1),
+    ]

@@ -7,6 +7,7 @@ here; a campaign can change them.
 from __future__ import annotations
 
 import re
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Literal
 
@@ -14,7 +15,8 @@ from pydantic import BaseModel, Field
 
 from harness.benchmark.load_plan import Load
 from harness.benchmark.modes import QUORUM
-from harness.benchmark.workload import Blocks, TopicPlan
+from harness.benchmark.scale import MOST_RATE, OPTION, Size
+from harness.benchmark.workload import Blocks
 from harness.common.errors import usage_error
 from harness.common.validation import Strict, validated
 
@@ -22,11 +24,22 @@ _PAGE = "docs/reference/input-files.md"
 _OWN_KEYS = {"apiVersion", "modes", "parts"}
 _MARKS = {"partitionsPerTopic", "messageSize", "producersPerTopic", "producerRate", "testDurationMinutes"}
 _ROUNDS = 10
-_FIRST_RATE = 10_000  # at which that benchmark starts its search if producerRate is 0
+_KEYS = {"NO_KEY": "none", "KEY_ROUND_ROBIN": "round-robin", "RANDOM_NANO": "uniform"}  # both have 10,000 keys
+# A ramp is meant to saturate the machine.
+_RAMP_STEPS, _RAMP_LIMITS = 12, {"send_lag_p99_ms": 50, "cpu_busy": 1, "steal": 0.25}
 _CLUSTER = {"racks": "a:1,b:1,c:1", "controllers": 1, "profile": "kafka-defaults", "jvm": "full", "metrics": False}
 # These loads write gigabytes a minute, and all replicas share one disk.
 _KEPT_BYTES, _LEAST_SEGMENT_BYTES = 256 << 20, 1 << 20
 _FREQUENT_RETENTION = {"log.retention.check.interval.ms": 5000}
+
+
+@dataclass(frozen=True)
+class Target:
+    """Where a workload is to run: on an existing cluster, on stock Kafka, and scaled down to so many cores."""
+
+    is_existing: bool = False
+    is_stock: bool = False
+    cores: int | None = None
 
 
 class _File(Strict):
@@ -51,14 +64,16 @@ class _File(Strict):
     warmupDurationMinutes: int = Field(1, ge=0)
 
     @property
-    def consumers(self) -> int:
-        return self.subscriptionsPerTopic * self.consumerPerSubscription
+    def size(self) -> Size:
+        readers = (self.subscriptionsPerTopic, self.consumerPerSubscription)
+        groups, members = readers if all(readers) else (0, 1)
+        return Size(self.producerRate, self.topics, self.partitionsPerTopic, self.producersPerTopic, groups, members)
 
 
-def translated(path: Path, data: object, *, existing: bool) -> object:
+def translated(path: Path, data: object, target: Target) -> object:
     """The data of our workload for a file of the OpenMessaging Benchmark, and any other data unchanged.
 
-    `existing` asks for a workload without a cluster. Raises RackspanError (exit code 2).
+    Raises RackspanError (exit code 2).
     """
     if not isinstance(data, dict) or _OWN_KEYS & data.keys():
         return data
@@ -76,9 +91,16 @@ def translated(path: Path, data: object, *, existing: bool) -> object:
         raise usage_error(
             f"{path} is an OpenMessaging Benchmark workload that `rackspan bench` cannot express",
             observed=f"it has {_listed({key: getattr(file, key) for key in changes})}",
-            do=f"write {_listed(changes)} instead{_instead_of_rate(file)}",
+            do=f"write {_listed(changes)} instead",
         )
-    return _workload(path, file, existing)
+    size = file.size if target.cores is None else file.size.fitted(file.messageSize, target.cores)
+    if excesses := size.excesses():
+        raise usage_error(
+            f"{path} is too large for `rackspan bench`",
+            observed=f"this OpenMessaging Benchmark workload has {' and '.join(excesses)}",
+            do=f"add {OPTION} to fit it to this machine, or lower these values in the file",
+        )
+    return _workload(path, file, size, target)
 
 
 def _limits(model: type[BaseModel], key: str) -> tuple[int, int]:
@@ -88,25 +110,15 @@ def _limits(model: type[BaseModel], key: str) -> tuple[int, int]:
     return int(lowest), next(int(bound.le) for bound in bounds if hasattr(bound, "le"))
 
 
-def _nearest(value: int, model: type[BaseModel], key: str) -> int:
-    lowest, highest = _limits(model, key)
-    return max(lowest, min(value, highest))
-
-
 def _changes(file: _File) -> dict[str, int]:
-    """The keys whose values our workloads cannot express, each with the nearest value that they can."""
+    """The keys whose values no scale can express, each with the nearest value that our workloads can."""
+    smallest, largest = _limits(Load, "size")
     nearest = {
-        "topics": 1,
-        "partitionsPerTopic": _nearest(file.topics * file.partitionsPerTopic, TopicPlan, "partitions"),
-        "messageSize": _nearest(file.messageSize, Load, "size"),
-        "producersPerTopic": _nearest(file.topics * file.producersPerTopic, Load, "connections"),
-        "producerRate": _nearest(file.producerRate or _FIRST_RATE, Load, "rate"),
+        "messageSize": max(smallest, min(file.messageSize, largest)),
         "consumerBacklogSizeGB": 0,
         "testDurationMinutes": min(file.testDurationMinutes, _ROUNDS * _limits(Blocks, "seconds")[1] // 60),
         "warmupDurationMinutes": min(file.warmupDurationMinutes, _limits(Blocks, "warmup")[1] // 60),
     }
-    if file.consumers:
-        nearest |= {"subscriptionsPerTopic": 1, "consumerPerSubscription": 1}
     return {key: value for key, value in nearest.items() if value != getattr(file, key)}
 
 
@@ -115,44 +127,50 @@ def _listed(values: dict[str, int]) -> str:
     return f"{', '.join(others)} and {last}" if others else last
 
 
-def _instead_of_rate(file: _File) -> str:
-    is_search = not 0 < file.producerRate <= _limits(Load, "rate")[1]
-    return ", or find the highest rate with a `ramp`, as campaigns/knee.yaml does" if is_search else ""
-
-
-def _workload(path: Path, file: _File, existing: bool) -> dict[str, Any]:
-    load: dict[str, Any] = {"rate": file.producerRate, "size": file.messageSize, "connections": file.producersPerTopic}
-    load["keys"] = "none" if file.keyDistributor == "NO_KEY" else "uniform"
+def _workload(path: Path, file: _File, size: Size, target: Target) -> dict[str, Any]:
+    rates = [] if size.rate else _ramp_rates(file)
+    load: dict[str, Any] = {"rate": size.rate or rates[0], "size": file.messageSize, "connections": size.producers}
+    load |= {"keys": _KEYS[file.keyDistributor], "spread": "sticky"}
     load["compressibility"] = round(1 - file.randomBytesRatio, 6) if file.useRandomizedPayloads else 0
-    candidate = "1" if existing else QUORUM  # an existing cluster may be stock Kafka
-    workload = {
+    is_stock = target.is_existing or target.is_stock  # an existing cluster may be stock Kafka
+    workload: dict[str, Any] = {
         "name": _name(path),
         "about": _about(path, file),
-        "topic": {"partitions": file.partitionsPerTopic},
+        "topic": {"count": size.topics, "partitions": size.partitions},
         "load": load,
         "modes": [
-            {"name": "one" if existing else "minisr", "role": "candidate", "acks": candidate},
+            {"name": "one" if is_stock else "minisr", "role": "candidate", "acks": "1" if is_stock else QUORUM},
             {"name": "all", "role": "baseline", "acks": "all"},
         ],
-        "consume": file.consumers > 0,
         "record": "histogram",
         "blocks": {
             "rounds": _ROUNDS,
-            "seconds": 60 * file.testDurationMinutes / _ROUNDS,
+            "seconds": 60 * file.testDurationMinutes / _ROUNDS / max(1, len(rates)),
             "warmup": 60 * file.warmupDurationMinutes,
         },
     }
-    return workload if existing else workload | _own_cluster(file)
+    if size.groups:
+        workload["consumers"] = {"groups": size.groups, "members": size.members}
+    if rates:
+        workload |= {"ramp": {"rates": rates, "times": 100}, "limits": _RAMP_LIMITS}
+    if size != file.size:
+        workload["scaled_from"] = file.size
+    if not target.is_existing:
+        workload["cluster"] = _CLUSTER | {"settings": _FREQUENT_RETENTION}
+        workload["topic"] |= {"leaders": ["a", "b", "c"], "settings": _topic_settings(size, is_stock)}
+    return workload
 
 
-def _own_cluster(file: _File) -> dict[str, Any]:
-    kept = max(_KEPT_BYTES // file.partitionsPerTopic, _LEAST_SEGMENT_BYTES)
-    settings = {"min.insync.replicas": 2, "min.insync.racks": 2}
-    settings |= {"segment.bytes": kept, "retention.bytes": kept, "file.delete.delay.ms": 1000}
-    return {
-        "cluster": _CLUSTER | {"settings": _FREQUENT_RETENTION},
-        "topic": {"partitions": file.partitionsPerTopic, "leaders": ["a", "b", "c"], "settings": settings},
-    }
+def _ramp_rates(file: _File) -> list[float]:
+    """Doubling rates, from one that a single core can carry."""
+    first = replace(file.size, rate=MOST_RATE).fitted(file.messageSize, cores=1).rate
+    return [first * 2**step for step in range(_RAMP_STEPS)]
+
+
+def _topic_settings(size: Size, is_stock: bool) -> dict[str, int]:
+    kept = max(_KEPT_BYTES // (size.topics * size.partitions), _LEAST_SEGMENT_BYTES)
+    settings = {"min.insync.replicas": 2} | ({} if is_stock else {"min.insync.racks": 2})
+    return settings | {"segment.bytes": kept, "retention.bytes": kept, "file.delete.delay.ms": 1000}
 
 
 def _name(path: Path) -> str:
@@ -161,9 +179,15 @@ def _name(path: Path) -> str:
 
 def _about(path: Path, file: _File) -> str:
     """Says where the load comes from, and how it differs from that of the OpenMessaging Benchmark."""
-    text = f'The load is that of the OpenMessaging Benchmark workload "{file.name or path.name}".'
+    sentences = [f'The load is that of the OpenMessaging Benchmark workload "{file.name or path.name}".']
     if file.payloadFile and not file.useRandomizedPayloads:
-        text += " Random bytes replace its payloadFile."
-    if file.keyDistributor == "KEY_ROUND_ROBIN":
-        text += " Keys are drawn at random, not in turn."
-    return text
+        sentences.append("Random bytes replace its payloadFile.")
+    if file.useRandomizedPayloads and file.randomizedPayloadPoolSize:
+        sentences.append("Each value has new random bytes, instead of one of randomizedPayloadPoolSize values.")
+    if not file.producerRate:
+        sentences.append("Its producerRate is 0, so the rate doubles until the producers fall behind.")
+    unused = ["payloadFile"] if file.useRandomizedPayloads else ["randomBytesRatio", "randomizedPayloadPoolSize"]
+    unused += ["backlogDrainRatio", *([] if file.size.groups else ["subscriptionsPerTopic", "consumerPerSubscription"])]
+    if given := [key for key in unused if getattr(file, key) != _File.model_fields[key].default]:
+        sentences.append(f"As in that benchmark, its other keys leave these without effect: {', '.join(given)}.")
+    return " ".join(sentences)

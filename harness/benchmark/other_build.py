@@ -11,7 +11,7 @@ from harness.benchmark.campaign import AnyPart, Campaign
 from harness.benchmark.modes import Mode
 from harness.benchmark.workload import Workload
 from harness.common.errors import usage_error
-from harness.distribution.locate import find
+from harness.distribution.locate import KINDS, find
 from yaml_input.errors import InvalidValue
 
 RACKSPAN = "rackspan"
@@ -40,6 +40,12 @@ def runs_build(part: AnyPart, name: str) -> bool:
     if not isinstance(part, Workload):
         return part.distribution == name
     return name in [*(m.distribution for m in part.modes), *(n.distribution for n in part.cluster.nodes.values())]
+
+
+def require_built(workload: Workload) -> None:
+    """Raises RackspanError (exit code 4) if a mode names a custom build or a folder that does not exist."""
+    for name in {mode.distribution for mode in workload.modes} - {"", *KINDS}:
+        find(name)
 
 
 def described(name: str) -> dict[str, str]:

@@ -16,7 +16,7 @@ from harness.benchmark.cpu_usage import CpuTicks
 from harness.benchmark.earlier_runs import earlier_runs
 from harness.benchmark.leader_moves import LeaderMoves
 from harness.benchmark.load_clients import load_clients, priority
-from harness.benchmark.mode_run import ModeClients, ModeRun, current_leaders, start_mode
+from harness.benchmark.mode_run import ModeClients, ModeRun, consumed_by_groups, current_leaders, start_mode
 from harness.benchmark.modes import ClusterKey, Mode
 from harness.benchmark.plan import fault_first, planned, take_turns, warmups
 from harness.benchmark.stalls import stall_seed, stalled
@@ -82,7 +82,7 @@ def run_bench(
         for cluster in clusters.values():
             cluster.progress = Progress()  # one line a block is enough
         tuner = Tuner(workload, progress)
-        with tuner.starting(run, f"{len(workload.modes)} topics created and clients started"):
+        with tuner.starting(run, f"{len(workload.modes) * workload.topic.count} topics created and clients started"):
             mode_runs = [start_mode(workload, m, clusters[m.cluster_key], load, seed, tuner) for m in workload.modes]
             for cluster in clusters.values():
                 cluster.wait_in_sync()
@@ -90,7 +90,8 @@ def run_bench(
         measure(run, workload, mode_runs, seed, progress, moves.check)
         run.update(spec=run.manifest["spec"] | {"warnings": [*warnings, *moves.warnings()]})
         with progress.step("clients stopped"):
-            load.stop()
+            consumed = consumed_by_groups(workload, load.stop())
+        run.update(spec=run.manifest["spec"] | {"consumed": consumed})
         if workload.oracle:
             with progress.step("follower fetches collected"):
                 for cluster in clusters.values():
@@ -180,6 +181,7 @@ def _reported(workload: Workload, clusters: Mapping[ClusterKey, KafkaCluster]) -
     return {
         "workload": {**workload.model_dump(mode="json"), "modes": modes},
         "keys": workload.key_distribution,
+        "scale": workload.scale,
         "replicas": workload.replicas(next(iter(clusters.values())).plan.brokers),
         "broker_racks": brokers,
         "rtt_ms": workload.rtt_ms(),
@@ -283,7 +285,7 @@ def _healed(workload: Workload, mode_run: ModeRun) -> None:
         wait_until_calm(_CALM, _CALM_SAMPLES)  # a broker that starts takes the processors of the next block
     if workload.leaders_fail:
         for mode in [m for m in workload.modes if m.cluster_key == mode_run.mode.cluster_key]:
-            for topic in mode.topics:
+            for topic in workload.topics_of(mode):
                 lead(mode_run.cluster, topic, range(workload.topic.partitions))
 
 
@@ -329,7 +331,7 @@ def _part(
     if brokers:
         observed["brokers_cpu_s"] = before.seconds_of(brokers, after)
     if own and data["part"] == "fault":
-        observed |= {"isr": own.topics.in_sync(own.mode.name), "replicas": own.replicas}
+        observed |= {"isr": min(map(own.topics.in_sync, own.topic_names)), "replicas": own.replicas}
     ended = mode_run.client.end()
     ended_mono_ns = time.monotonic_ns()  # counting swaps reads the metadata log, which is no part of the block
     rate, acked = acked_per_second(begun, ended), ended["acked"] - begun["acked"]

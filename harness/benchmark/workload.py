@@ -3,101 +3,40 @@
 from __future__ import annotations
 
 from collections.abc import Container
-from itertools import count, cycle, islice, pairwise
+from itertools import count, cycle, islice
 from pathlib import Path
 from typing import Literal
 
 from pydantic import Field, ValidationInfo, field_validator, model_validator
 
 from harness.backends import BACKENDS
+from harness.benchmark.load_plan import Consumers
 from harness.benchmark.load_plan import Load as Load
 from harness.benchmark.modes import Background as Background
 from harness.benchmark.modes import Mode as Mode
 from harness.benchmark.modes import Role as Role
+from harness.benchmark.scale import Size
 from harness.benchmark.search import Search
+from harness.benchmark.workload_sections import BlockFault as BlockFault
+from harness.benchmark.workload_sections import Blocks as Blocks
+from harness.benchmark.workload_sections import Limits as Limits
+from harness.benchmark.workload_sections import Ramp as Ramp
+from harness.benchmark.workload_sections import Stalls as Stalls
+from harness.benchmark.workload_sections import TopicPlan as TopicPlan
 from harness.common.errors import environment_error, usage_error
 from harness.common.paths import project_root
 from harness.common.validation import Strict, read_yaml, unknown, validated
 from harness.hosts.host import Capability
+from harness.load.command import topic_names
 from harness.spec.cluster_spec import ClusterSpec, Name
-from harness.spec.kafka_settings import TopicSettings, reject_on_stock
+from harness.spec.kafka_settings import reject_on_stock
 from harness.spec.links import LinkState, resolve
 from harness.spec.replica_assignment import assignment
 from harness.spec.topology import Node, plan
 from yaml_input.errors import InvalidValue
-from yaml_input.values import Milliseconds, Seconds, Share
+from yaml_input.located import overlaid
 
 SHIPPED = project_root() / "campaigns"
-
-
-class TopicPlan(Strict):
-    """The topic, which is the same for every mode."""
-
-    partitions: int = Field(1, ge=1, le=1000)
-    idle_partitions: int = Field(0, ge=0, le=5000, description="of an unused topic of each mode but the control")
-    replication: int = Field(3, ge=1, le=9)
-    leaders: list[str] = Field(min_length=1, description="racks whose brokers lead")
-    settings: TopicSettings = Field(default_factory=dict)
-
-
-class BlockFault(Strict):
-    """A fault of some brokers in every block; `recover`: how long a mode keeps sending after it is healed."""
-
-    how: Literal["pause", "kill"]
-    target: str = Field(description="a broker such as c1, or a rack such as rack:c")
-    seconds: Seconds = Field(20, gt=0, le=600)
-    recover: Seconds = Field(3, ge=0, le=600)
-    keep_in_isr: bool = Field(
-        True, description="a paused follower must stay in the ISR, so early removal and early fencing are turned off"
-    )
-
-
-class Stalls(Strict):
-    """Followers that hang for a moment, each at random times of its own, in all that is measured."""
-
-    nodes: list[str] = Field(min_length=1, description="brokers that only follow")
-    seconds: Seconds = Field(0.05, gt=0, le=10)
-    every: Seconds = Field(gt=0, le=3600, description="mean seconds from the end of one stall of a node to its next")
-
-
-class Ramp(Strict):
-    """Each block goes through these rates, from the first that is beyond what its mode can do on not further.
-
-    Beyond: fewer than `answered` of the records due are answered meanwhile, the p99 latency is above `times` that of
-    the first rate, or the send lag above the workload's limit.
-    """
-
-    rates: list[float] = Field(min_length=2, description="records per second, rising; each lasts blocks.seconds")
-    answered: Share = Field(0.9, gt=0, le=1)
-    times: float = Field(10, gt=1)
-
-    @field_validator("rates")
-    @classmethod
-    def _rising(cls, value: list[float]) -> list[float]:
-        if value[0] <= 0 or any(b <= a for a, b in pairwise(value)):
-            raise ValueError("each rate must be above the one before")
-        return value
-
-
-class Blocks(Strict):
-    """Seconds: `seconds` are measured, `settle` before them and both warm-ups before all are not."""
-
-    rounds: int = Field(10, ge=1, le=1000, description="in each round every mode has one block")
-    spare: int = Field(4, ge=0, le=1000, description="at most so many rounds more, one for each with an invalid block")
-    seconds: Seconds = Field(20, gt=0, le=3600)
-    settle: Seconds = Field(1, ge=0, le=600)
-    warmup: Seconds = Field(20, ge=0, le=3600, description="all modes at once")
-    warmup_in_turns: Seconds = Field(0, ge=0, le=3600, description="then each cluster so long, one mode at a time")
-
-
-class Limits(Strict):
-    """Limits of a valid block: beyond one of these it measures the machine rather than Kafka."""
-
-    send_lag_p99_ms: Milliseconds = Field(10, gt=0)
-    cpu_busy: Share = Field(0.9, gt=0, le=1)
-    steal: Share = Field(0.05, ge=0, le=1)
-    rtt_off: Share = Field(0.10, gt=0, le=1, description="share by which a measured round-trip time may be off")
-    keep_noisy: bool = Field(True, description="if most blocks exceed these limits, report them, without a verdict")
 
 
 class Workload(Strict):
@@ -118,12 +57,21 @@ class Workload(Strict):
     fault: BlockFault | None = None
     stalls: Stalls | None = None
     ramp: Ramp | None = None
+    consumers: Consumers | None = None
     consume: bool = Field(False, description="each client reads its topic as well: from due until a consumer had it")
     record: Literal["records", "histogram"] = Field(
         "records", description="keep every record, or counts of latencies by block: for long campaigns"
     )
     oracle: bool = Field(False, description="log when followers' fetches arrive: what an ideal quorum would have done")
     limits: Limits = Limits()  # type: ignore[call-arg]
+    scaled_from: Size | None = Field(None, description="its size before `rackspan bench --scale-down`")
+
+    @model_validator(mode="before")
+    @classmethod
+    def _consumers_consume(cls, data: object) -> object:
+        return (
+            overlaid({"consume": True}, data) if isinstance(data, dict) and data.get("consumers") is not None else data
+        )
 
     @field_validator("modes")
     @classmethod
@@ -213,7 +161,52 @@ class Workload(Strict):
     def _keys_fit(self) -> Workload:
         if self.load.keys == "none" and self._is_compacted():
             raise InvalidValue(["load", "keys"], "a compacted topic rejects records without a key")
+        if self.load.spread == "round-robin" and self._needs_partitioner():
+            raise InvalidValue(["load", "spread"], "keys and `partitioner.*` settings would have no effect; remove it")
         return self
+
+    @model_validator(mode="after")
+    def _size_fits(self) -> Workload:
+        if self.consumers and not self.consume:
+            raise InvalidValue(["consume"], "`consumers` needs it; remove one of the two")
+        if self.oracle and self.topic.count > 1:
+            raise InvalidValue(["topic", "count"], "`oracle` needs a single topic")
+        if excesses := self.size.excesses():
+            raise InvalidValue(["topic"], f"the topics of a mode have {' and '.join(excesses)}")
+        return self
+
+    @property
+    def size(self) -> Size:
+        """The size of each mode. A ramp and a closed loop find their own rate."""
+        rate = 0 if self.ramp or self.load.unanswered_kib else self.load.rate
+        readers = (self.consumers.groups, self.consumers.members) if self.consumers else (int(self.consume), 1)
+        return Size(rate, self.topic.count, self.topic.partitions, self.load.connections, *readers)
+
+    @property
+    def has_many_clients(self) -> bool:
+        """True with several topics or with consumer groups, for which a load client needs more time and memory."""
+        return self.consumers is not None or self.topic.count > 1
+
+    @property
+    def scale(self) -> str:
+        """A sentence on how it was scaled down; empty if it was not."""
+        changes = self.scaled_from.changes(self.size) if self.scaled_from else ""
+        return changes and f"The workload was scaled down to fit the machine: {changes}."
+
+    def topics_of(self, mode: Mode) -> dict[str, int]:
+        """All topics that a mode writes to, each with its number. Topics of the same number are placed alike."""
+        measured = {name: number for number, name in enumerate(topic_names(mode.name, self.topic.count))}
+        return measured | dict.fromkeys(mode.topics, 0)
+
+    @property
+    def spread(self) -> str:
+        """How all modes choose a partition: round-robin, or sticky, which leaves it to the producer's partitioner."""
+        return self.load.spread or ("sticky" if self._needs_partitioner() else "round-robin")
+
+    def _needs_partitioner(self) -> bool:
+        """A partitioner has no effect on records that name their partition."""
+        named = any(name.startswith("partitioner.") for name in self.producer_setting_names)
+        return named or self.key_distribution != "none"
 
     @model_validator(mode="after")
     def _search_fits(self) -> Workload:
@@ -239,7 +232,7 @@ class Workload(Strict):
 
     @property
     def key_distribution(self) -> str:
-        """The keys of all modes: none, uniform or skewed."""
+        """The keys of all modes: none, uniform, skewed or round-robin."""
         return self.load.keys or ("uniform" if self._is_compacted() else "none")
 
     @property
@@ -274,12 +267,15 @@ class Workload(Strict):
         """True if each block counts the swaps of its electable sets: of all modes, so that all bear the cost of it."""
         return any(m.needs_swaps for m in self.modes)
 
-    def replicas(self, brokers: tuple[Node, ...], without: Container[int] = ()) -> list[list[int]]:
-        """Replicas of each partition, leader first, racks in turn; fewer where some brokers shall have none."""
+    def replicas(self, brokers: tuple[Node, ...], without: Container[int] = (), topic: int = 0) -> list[list[int]]:
+        """Replicas of each partition, leader first, racks in turn; fewer where some brokers shall have none.
+
+        The turns continue from one `topic` number to the next.
+        """
         leading = {n.id for n in brokers if n.rack in self.topic.leaders}
         placed = [ids[: self.topic.replication] for ids in assignment(brokers) if ids[0] in leading]
         kept = [[broker for broker in ids if broker not in without] for ids in placed]
-        return list(islice(cycle(kept), self.topic.partitions))
+        return list(islice(cycle(kept), topic * self.topic.partitions, (topic + 1) * self.topic.partitions))
 
     def on(self, backend: str) -> Workload:
         """A copy for another backend. Raises RackspanError (exit code 4) if that one cannot do what it needs."""

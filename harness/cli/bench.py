@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import math
+import os
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
@@ -16,6 +17,7 @@ from harness.benchmark import forecast, other_build
 from harness.benchmark import workload as workloads
 from harness.benchmark.campaign import AnyPart, Campaign, Outage, Scorecard
 from harness.benchmark.existing_workload import ExistingWorkload
+from harness.benchmark.scale_down import described, scaled_down, size_warning
 from harness.benchmark.workload import Workload
 from harness.cli import report
 from harness.cli.measured import require_measured
@@ -98,24 +100,38 @@ def bench(
             show_default="rackspan",
         ),
     ] = None,
+    scale_down: Annotated[
+        bool,
+        typer.Option("--scale-down", help="Lower the rate, topics, partitions and clients to fit this machine."),
+    ] = False,
+    dry_run: Annotated[
+        bool, typer.Option("--dry-run", help="Check the workload, print its size and duration, and start nothing.")
+    ] = False,
 ) -> None:
     """Benchmark producer modes on a real cluster, in alternating blocks, and write a report."""
     own = {"backend": backend, "distribution": distribution}
     target = _existing(bootstrap_server, command_config, own, client_jar or [])
-    chosen = campaigns.load(workload, ExistingWorkload if target else Workload)
+    cores = len(os.sched_getaffinity(0))
+    on_stock = distribution not in (None, other_build.RACKSPAN) and find(str(distribution)).kind == "stock"
+    model = ExistingWorkload if target else Workload
+    chosen = campaigns.load(workload, model, on_stock=on_stock, cores=cores if scale_down else None)
+    chosen = scaled_down(chosen, cores) if scale_down else chosen
     chosen = chosen.changed(rounds=rounds, seconds=block, warmup=warmup).on(backend)
     chosen = chosen if distribution is None else other_build.on_build(chosen, distribution)
     to = to or output_root() / "build" / "bench" / chosen.name
     report.check_folder(to)
     chosen = chosen if no_control else chosen.with_controls()
     progress = ConsoleProgress()
+    if dry_run:
+        _announce(chosen, progress, cores, in_detail=True)
+        return
     backends = {part.cluster.backend if isinstance(part, Workload) else part.backend for part in chosen.parts}
     install([JAVA, *([NETWORKS] if "netns" in backends else [])], progress)
     if target:
         _build_clients(progress)
     elif "netns" in backends:
         acquire_network_rights()
-    _announce(chosen, progress)
+    _announce(chosen, progress, cores)
     runs, failed = _parts(chosen, seed, progress, target, distribution)
     for line in failed:
         err.print(f"not measured: {line}", markup=False)
@@ -136,14 +152,19 @@ def bench(
         raise typer.Exit(Exit.FAILED)
 
 
-def _announce(chosen: Campaign, progress: ConsoleProgress) -> None:
+def _announce(chosen: Campaign, progress: ConsoleProgress, cores: int, *, in_detail: bool = False) -> None:
     """Says what the parts will take. Raises RackspanError (exit code 2) for one that cannot be recorded."""
     total = 0.0
     for number, part in enumerate(chosen.parts):
         total += _expected_seconds(part)
         if isinstance(part, Workload) and part not in chosen.parts[:number]:
             forecast.schedule_seconds(part)
+            other_build.require_built(part)
             progress.note(forecast.announcement(part, chosen.parts.count(part)))
+            for line in filter(None, [part.about, described(part), part.scale] if in_detail else [part.scale]):
+                progress.note(line)
+            if warning := size_warning(part, cores):
+                progress.note(f"warning: {warning}")
     if chosen.parts[1:] or not isinstance(chosen.parts[0], Workload):
         progress.note(f"{chosen.name}: about {math.ceil(total / 60)} min in total")
 

@@ -16,6 +16,7 @@ from harness.common.wait import Pending, wait_for
 
 Status = Callable[[dict[str, Any]], None]
 _ANSWERED_S = 120  # delivery.timeout.ms
+_STALLED_S = 5  # lost or deleted records never arrive
 
 
 class LoadClientError(RackspanError):
@@ -170,6 +171,21 @@ class LoadClient(ABC):
             do=f"read {self.log}",
             code=Exit.FAILED if ended else Exit.TIMEOUT,
         )
+
+
+def wait_consumed(client: LoadClient) -> None:
+    """Waits until the consumers of a paused client have its acknowledged records, or have stopped making progress."""
+    progress = (client.totals()["consumed_by_group"], time.monotonic())
+
+    def probe() -> bool | Pending:
+        nonlocal progress
+        totals, now = client.totals(_ANSWERED_S), time.monotonic()
+        if totals["consumed_by_group"] != progress[0]:
+            progress = (totals["consumed_by_group"], now)
+        left = totals["acked"] - totals["consumed"]
+        return left <= 0 or now - progress[1] > _STALLED_S or Pending(f"{left} records not consumed")
+
+    wait_for("the client's consumers", probe, _ANSWERED_S, every=0.005, at_once=LoadClientError)
 
 
 def wait_answered(client: LoadClient) -> None:

@@ -38,6 +38,11 @@ def java_command(
     return [java, *jvm, "-cp", ":".join(map(str, [jar, libs / "*", *jars])), MAIN_CLASS, *args]
 
 
+def topic_names(first: str, count: int) -> tuple[str, ...]:
+    """The topics of a producer that writes to several."""
+    return (first, *(f"{first}.{number}" for number in range(2, count + 1)))
+
+
 @dataclass(frozen=True)
 class Produce:
     """One producer, an open loop. ``rate`` is records per second, ``duration`` seconds, ``size`` bytes of the value.
@@ -56,8 +61,11 @@ class Produce:
     `abort_every`: every so many of them are aborted. `command_config`: a file of client properties, which may be
     secret; the other values take precedence over it.
     With `compressibility`, values are random except for that share; with `payload_file` they hold its lines. The
-    checker can verify values only without both. `keys` is uniform or skewed, over `key_count` keys, or constant.
+    checker can verify values only without both. `keys` is uniform, skewed or round-robin, over `key_count` keys,
+    or constant.
     `consume_from`: the process reads the committed copies of its records from that topic.
+    `topic_count` topics with equally many partitions take the records in turn, each with `connections` producers.
+    With `groups`, the process reads each topic with so many consumer groups, of `members` consumers each.
     """
 
     producer: str
@@ -94,6 +102,20 @@ class Produce:
     keys: str | None = None
     key_count: int | None = None
     consume_from: str | None = None
+    topic_count: int = 1
+    groups: int | None = None
+    members: int | None = None
+
+    @property
+    def topics(self) -> tuple[str, ...]:
+        """Its topics; a record goes to the one at its number modulo their count."""
+        return topic_names(self.topic, self.topic_count)
+
+    @property
+    def consumers(self) -> dict[str, Path]:
+        """The files for the records that the process itself reads, by the name of each consumer or group."""
+        groups = range(1, (self.groups or 0) + 1)
+        return {f"{self.producer}.{n}": Path(f"{self.consumed}.{n}") for n in groups} or {self.producer: self.consumed}
 
     @property
     def consumed(self) -> Path:
@@ -105,7 +127,7 @@ class Produce:
         options: dict[str, object | None] = {
             "producer": self.producer,
             "bootstrap": self.bootstrap,
-            "topic": self.topic,
+            "topic": ",".join(self.topics),
             "out": self.out,
             "rate": self.rate,
             "duration": self.duration,
@@ -136,6 +158,8 @@ class Produce:
             "keys": self.keys,
             "key-count": self.key_count,
             "consume-from": self.consume_from,
+            "groups": self.groups,
+            "members": self.members,
         }
         return ["produce", *_flags(options), *_properties(self.properties)]
 

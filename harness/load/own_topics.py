@@ -54,11 +54,19 @@ class OwnTopics(LoadProcess):
             )
         return line
 
-    def create(self, name: str, partitions: int, replication: int, settings: Mapping[str, str]) -> dict[str, Any]:
-        """Creates a topic on the same brokers as the first one, if allowed. Returns its `replicas` by partition,
-        and the `settings` that define an acknowledgement. Raises RackspanError, also if the topic exists.
+    def create(
+        self, name: str, partitions: int, replication: int, settings: Mapping[str, str], number: int = 0
+    ) -> dict[str, Any]:
+        """Creates a topic on the same brokers as the first one with that `number`, if allowed. Returns its `replicas`
+        by partition, and the `settings` that define an acknowledgement. Raises RackspanError, also if the topic exists.
         """
-        words = [name, str(partitions), str(replication), *(f"{key}={value}" for key, value in settings.items())]
+        words = [
+            name,
+            str(partitions),
+            str(replication),
+            str(number),
+            *(f"{key}={value}" for key, value in settings.items()),
+        ]
         self._requested.append(name)
         line = self._steer(f"create {json.dumps(words)}", "created", _SECONDS)
         if "error" in line:

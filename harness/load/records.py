@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
 
 import numpy as np
@@ -100,6 +101,14 @@ def read_polls(path: Path, consumer: str) -> pa.Table:
         "read_ns": entries["read"] + shift,
     }
     return _table("polls", columns)
+
+
+def with_topics(rows: pa.Table, topics: Sequence[str]) -> pa.Table:
+    """Acks or polls of a producer that wrote to these topics in turn. Its files name only the first one."""
+    if len(topics) == 1:
+        return rows
+    named = _named(list(topics), rows["seq"].to_numpy() % len(topics))
+    return rows.set_column(rows.column_names.index("topic"), rows.schema.field("topic"), named)
 
 
 def read_histograms(path: Path) -> pa.Table:

@@ -93,6 +93,7 @@ def part(raw: AnyRaw) -> Section:
         found["bench"] = measured.data
         found["findings"] += tuning.findings(measured.data) + words.bench_findings(measured.data)
         found["findings"] += conditions.findings(found["spec"], measured.data["compression"])
+        found["warnings"] += [f"{raw.id}: {text}" for text in conditions.warnings(found["spec"])]
         found["warnings"] += bench_warnings(raw.id, measured.data)
         return Section(found, measured.tables)
     if isinstance(raw, ScorecardRaw):

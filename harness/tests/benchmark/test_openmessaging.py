@@ -11,6 +11,7 @@ import yaml
 
 from harness.benchmark import campaign
 from harness.benchmark.existing_workload import ExistingWorkload
+from harness.benchmark.mode_run import producers
 from harness.benchmark.workload import Workload
 from harness.common.errors import Exit, RackspanError
 from harness.common.paths import project_root
@@ -30,10 +31,10 @@ FILE = {
 }
 
 
-def loaded(folder: Path, data: dict[str, Any], model: type[Workload] = Workload) -> Workload:
+def loaded(folder: Path, data: dict[str, Any], model: type[Workload] = Workload, **target: Any) -> Workload:
     file = folder / "6 Partitions_512b.yaml"
     file.write_text(yaml.safe_dump(data))
-    (part,) = campaign.load(str(file), model).parts
+    (part,) = campaign.load(str(file), model, **target).parts
     assert isinstance(part, Workload)
     return part
 
@@ -57,8 +58,61 @@ def test_the_load_and_the_duration_are_taken_over(tmp_path: Path) -> None:
 def test_payloads_keys_and_a_load_without_consumers(tmp_path: Path) -> None:
     changes = {"useRandomizedPayloads": True, "randomBytesRatio": 0.3, "keyDistributor": "KEY_ROUND_ROBIN"}
     found = loaded(tmp_path, FILE | changes | {"subscriptionsPerTopic": 0, "consumerPerSubscription": 4})
-    assert (found.load.compressibility, found.key_distribution, found.consume) == (0.7, "uniform", False)
-    assert "not in turn" in found.about and "payloadFile" not in found.about
+    assert (found.load.compressibility, found.key_distribution, found.consume) == (0.7, "round-robin", False)
+    assert "without effect: payloadFile, consumerPerSubscription." in found.about
+
+
+@pytest.mark.parametrize(("distributor", "keys"), [("NO_KEY", "none"), ("RANDOM_NANO", "uniform")])
+def test_the_clients_are_those_of_the_file(tmp_path: Path, distributor: str, keys: str) -> None:
+    changes = {"topics": 5, "subscriptionsPerTopic": 2, "consumerPerSubscription": 4, "keyDistributor": distributor}
+    found = loaded(tmp_path, FILE | changes)
+    (produce,) = producers(found, found.modes[0], "host:1", 0)
+    assert (produce.topic_count, produce.connections, produce.groups, produce.members) == (5, 3, 2, 4)
+    assert (produce.rate, produce.spread, produce.keys, found.scale) == (20000, "sticky", keys, "")
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"backlogDrainRatio": 0.5},
+        {"randomBytesRatio": 0.5},
+        {"randomizedPayloadPoolSize": 10},
+        {"randomizedPayloadPoolSize": 10, "useRandomizedPayloads": True},
+    ],
+)
+def test_a_key_that_does_not_change_the_load_is_named(tmp_path: Path, changes: dict[str, Any]) -> None:
+    key = next(iter(changes))
+    assert key in loaded(tmp_path, FILE | changes).about and key not in loaded(tmp_path, FILE).about
+
+
+def test_a_rate_of_zero_is_a_ramp_that_is_not_scaled(tmp_path: Path) -> None:
+    found = loaded(tmp_path, FILE | {"producerRate": 0}, cores=2)
+    assert found.ramp is not None and found.ramp.rates[0] <= 1000 and found.ramp.rates[-1] >= 1_000_000
+    assert (found.blocks.rounds * found.blocks.seconds * len(found.ramp.rates), found.scale) == (300, "")
+
+
+def test_a_build_on_stock_kafka_gets_none_of_rackspans_settings(tmp_path: Path) -> None:
+    found = loaded(tmp_path, FILE, on_stock=True)
+    assert [mode.acks for mode in found.modes] == ["1", "all"] and "min.insync.racks" not in found.topic.settings
+
+
+@pytest.mark.parametrize(
+    ("changes", "excess", "scaled"),
+    [
+        ({"producerRate": 10_000_000}, "10,000,000 records per second", "second from 10,000,000 to 1,000"),
+        ({"topics": 1_000_000}, "6,000,000 partitions", "topics from 1,000,000 to 16"),
+        ({"partitionsPerTopic": 10_000}, "10,000 partitions", "partitions per topic from 10,000 to 100"),
+        ({"producersPerTopic": 400}, "400 producers", "producers per topic from 400 to 16"),
+        ({"subscriptionsPerTopic": 500}, "500 consumers", "consumer groups per topic from 500 to 16"),
+        ({"consumerPerSubscription": 500}, "500 consumers", "consumers per group from 500 to 16"),
+    ],
+)
+def test_a_load_that_is_too_large_needs_the_option(
+    tmp_path: Path, changes: dict[str, int], excess: str, scaled: str
+) -> None:
+    error = rejected(tmp_path, FILE | changes)
+    assert excess in error.observed and "--scale-down" in error.do
+    assert scaled in loaded(tmp_path, FILE | changes, cores=2).scale
 
 
 def test_an_existing_cluster_gets_nothing_that_stock_kafka_rejects(tmp_path: Path) -> None:
@@ -69,12 +123,7 @@ def test_an_existing_cluster_gets_nothing_that_stock_kafka_rejects(tmp_path: Pat
 @pytest.mark.parametrize(
     ("changes", "advised"),
     [
-        ({"topics": 10}, {"topics": 1, "partitionsPerTopic": 60, "producersPerTopic": 30}),
-        ({"partitionsPerTopic": 10000, "messageSize": 20}, {"partitionsPerTopic": 1000, "messageSize": 64}),
-        ({"producerRate": 0}, {"producerRate": 10000}),
-        ({"producerRate": 10000000, "producersPerTopic": 400}, {"producerRate": 100000, "producersPerTopic": 100}),
-        ({"consumerPerSubscription": 4}, {"consumerPerSubscription": 1}),
-        ({"subscriptionsPerTopic": 3}, {"subscriptionsPerTopic": 1}),
+        ({"messageSize": 20}, {"messageSize": 64}),
         ({"consumerBacklogSizeGB": 100}, {"consumerBacklogSizeGB": 0}),
         ({"testDurationMinutes": 1440}, {"testDurationMinutes": 600}),
         ({"warmupDurationMinutes": 90}, {"warmupDurationMinutes": 60}),
@@ -87,7 +136,6 @@ def test_the_advice_for_a_load_that_cannot_be_expressed_works(
     assert "OpenMessaging Benchmark workload" in error.what
     assert all(f"`{key}: {value}`" in error.observed for key, value in changes.items())
     assert {key: int(value) for key, value in re.findall(r"`(\w+): (\d+)`", error.do)} == advised
-    assert ("`ramp`" in error.do) == ("producerRate" in changes)
     loaded(tmp_path, FILE | changes | advised)
 
 

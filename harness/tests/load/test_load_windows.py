@@ -6,6 +6,7 @@ import os
 import signal
 import time
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
 import numpy as np
@@ -14,7 +15,7 @@ from confluent_kafka import Producer
 
 from harness.common.wait import wait_for
 from harness.load.command import Produce
-from harness.load.records import read_acks, read_due, read_histograms, read_polls
+from harness.load.records import read_acks, read_due, read_histograms, read_polls, with_topics
 from harness.load.resident import ResidentClient
 from harness.run_folder.run_folder import RunFolder
 from harness.tests.support.load_broker import MISSING, Broker, stock_broker
@@ -51,6 +52,28 @@ def test_a_process_consumes_what_it_sends_and_one_clock_reports_how_long_it_took
         assert row["read_ns"] > sent["sent_ns"] >= sent["due_ns"]
     run = RunFolder.create(tmp_path / "runs", "x")
     run.add_polls(polls)
+
+
+def test_each_group_reads_each_record_of_each_topic_once(broker: Broker, tmp_path: Path) -> None:
+    out = tmp_path / "sends.bin"
+    spec = Produce("p1", broker.bootstrap, "many", out, 90, 1, connections=2, topic_count=3, groups=2, members=2)
+    for topic in spec.topics:
+        broker.topic(topic, 2)
+    with client(broker, replace(spec, ready_seconds=120), tmp_path) as running:
+        assert running.finish(240)["consumed_by_group"] == [90, 90]
+    place = ["seq", "topic", "partition", "offset"]
+    acks = with_topics(read_acks(out), spec.topics).select(place)
+    assert acks.group_by(["topic", "partition"]).aggregate([("seq", "count")])["seq_count"].to_pylist() == [15] * 6
+    for name, file in spec.consumers.items():
+        assert with_topics(read_polls(file, name), spec.topics).select(place).sort_by("seq") == acks
+    stored = read_back(broker, tmp_path, "many.3")[1]
+    assert sorted(column(stored, "seq")) == list(range(2, 90, 3))
+
+
+def test_keys_in_turn_repeat_their_partitions(broker: Broker, tmp_path: Path) -> None:
+    options = {"rate": 100, "duration": 1, "spread": "sticky", "keys": "round-robin", "key_count": 10}
+    partitions = column(produce(broker, tmp_path, broker.topic("in-turn", 4), **options)[1], "partition").tolist()
+    assert partitions == partitions[:10] * 10 and len(set(partitions)) > 1
 
 
 def test_a_window_reports_how_late_its_records_were_sent(broker: Broker, tmp_path: Path) -> None:

@@ -42,7 +42,24 @@ def findings(spec: Mapping[str, Any], compressed: Sequence[Mapping[str, Any]]) -
     factors = "; ".join(f"{row['factor']:.2f} to 1 with {row['mode']}" for row in compressed)
     if all(row["factor"] == 1 for row in compressed):
         factors = "none" if compressed else "unknown"
-    return [f"Values are {values}, with {keys}. Measured compression in the producers: {factors}."]
+    keys += " and Kafka's sticky partitioner" if spec["keys"] == "none" and load.get("spread") == "sticky" else ""
+    found = [f"Values are {values}, with {keys}. Measured compression in the producers: {factors}."]
+    if spec.get("consumed") and not _unread(spec):
+        found.append("Every consumer group read every acknowledged record.")
+    return found
+
+
+def warnings(spec: Mapping[str, Any]) -> list[str]:
+    """Sentences on a workload that was scaled down, and on consumer groups that missed records."""
+    return [*([spec["scale"]] if spec.get("scale") else []), *_unread(spec)]
+
+
+def _unread(spec: Mapping[str, Any]) -> list[str]:
+    return [
+        f"A consumer group of mode {row['producer']} read only {least:,} of {row['acked']:,} acknowledged records."
+        for row in spec.get("consumed", [])
+        if (least := min(row["consumed_by_group"])) < row["acked"]
+    ]
 
 
 def replicas_by_rack(spec: Mapping[str, Any], mode: Mapping[str, Any]) -> list[list[int]]:

@@ -122,7 +122,7 @@ def section(raw: Raw) -> Section:
         tables["bench_oracle"] = _table(raw, known)
     data["fault"] = fault(raw, acked, measured, found) if spec["fault"] else None
     data["end_to_end"] = (
-        _end_to_end(raw.received, sent, found, spec["modes"], measured, plan["endpoints"])
+        _end_to_end(raw.received, _for_each_group(sent, spec), found, spec["modes"], measured, plan["endpoints"])
         if raw.received is not None
         else None
     )
@@ -132,6 +132,12 @@ def section(raw: Raw) -> Section:
     data["swaps"] = swaps(found, spec["modes"])
     data["goals"] = verdicts.goals(data, measured)
     return Section(data, tables)
+
+
+def _for_each_group(sent: pa.Table, workload: dict[str, Any]) -> pa.Table:
+    """The records that consumers should receive: each of them once in every consumer group."""
+    groups = (workload.get("consumers") or {}).get("groups", 1)
+    return sent.set_column(sent.column_names.index(RECORDS), RECORDS, pc.multiply(sent[RECORDS], groups))
 
 
 def _end_to_end(

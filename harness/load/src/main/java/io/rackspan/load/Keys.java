@@ -23,10 +23,10 @@ final class Keys {
     }
 
     static void addOptions(ArgumentParser parser) {
-        parser.addArgument("--keys").choices("none", "uniform", "skewed", "constant").setDefault("none")
-            .help("Distribution of random keys; with skewed, the frequency of the Nth key falls as 1/N.");
+        parser.addArgument("--keys").choices("none", "uniform", "skewed", "round-robin", "constant").setDefault("none")
+            .help("Distribution of the keys; with skewed, the frequency of the Nth key falls as 1/N.");
         parser.addArgument("--key-count").type(OptionTypes.integer(Integer.MAX_VALUE)).setDefault(10_000).metavar("N")
-            .help("Number of different random keys.");
+            .help("Number of different keys.");
     }
 
     /** Returns null for a record without a key. */
@@ -34,6 +34,7 @@ final class Keys {
         return switch (distribution) {
             case "uniform" -> bytes(random.nextInt(count));
             case "skewed" -> bytes((long) Math.pow(count + 1.0, random.nextDouble()) - 1);
+            case "round-robin" -> bytes(seq % count);
             case "constant" -> bytes(-1);
             default -> isSequence ? bytes(seq) : null;
         };

@@ -24,8 +24,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The topics that this process has created; it deletes no others. The cluster places the first one. The others get
- * the same replicas and leaders if the cluster allows it, so that a comparison of topics does not compare brokers.
+ * The topics that this process has created; it deletes no others. The cluster places the first one of each number.
+ * The others of that number get the same replicas and leaders if the cluster allows it, so that a comparison of topics
+ * does not compare brokers.
  */
 final class OwnTopics {
 
@@ -36,16 +37,18 @@ final class OwnTopics {
 
     private final Admin admin;
     private final Set<String> names = new LinkedHashSet<>();
-    private final Map<Integer, List<Integer>> assignment = new TreeMap<>();
+    private final Map<Integer, Map<Integer, List<Integer>>> assignments = new TreeMap<>();
 
     OwnTopics(Admin admin) {
         this.admin = admin;
     }
 
     /** Creates a topic; returns the replicas of its partitions and the settings that define an acknowledgement. */
-    synchronized Map<String, Object> create(String name, int partitions, short replicas, Map<String, String> settings)
+    synchronized Map<String, Object> create(String name, int partitions, short replicas, int number,
+                                            Map<String, String> settings)
         throws ExecutionException, InterruptedException {
-        if (assignment.isEmpty() || !submitLikeFirst(name, settings)) {
+        Map<Integer, List<Integer>> assignment = assignments.computeIfAbsent(number, n -> new TreeMap<>());
+        if (assignment.isEmpty() || !submitLikeFirst(name, assignment, settings)) {
             submit(new NewTopic(name, partitions, replicas).configs(settings));
         }
         Map<Integer, List<Integer>> placed = new TreeMap<>();
@@ -66,7 +69,7 @@ final class OwnTopics {
     }
 
     /** Returns false after a rejection. Managed services reject an explicit assignment with various errors. */
-    private boolean submitLikeFirst(String name, Map<String, String> settings)
+    private boolean submitLikeFirst(String name, Map<Integer, List<Integer>> assignment, Map<String, String> settings)
         throws ExecutionException, InterruptedException {
         try {
             submit(new NewTopic(name, assignment).configs(settings));

@@ -57,9 +57,10 @@ final class ProduceRun {
             if (partitions == 0) {
                 return LoadMain.TIMED_OUT;
             }
-            try (ReadLog reads = settings.consume() && histograms == null
-                     ? new ReadLog(settings.consumed(), settings.consumedTopic(), clock) : null;
-                 Tail tail = settings.consume() ? new Tail(settings, partitions, sink(reads)).started() : null) {
+            try (Tail tail = settings.consume() ? new Tail(settings, clock, histograms) : null) {
+                if (tail != null) {
+                    tail.start(partitions);
+                }
                 consumer = tail;
                 started(partitions);
                 return sendAndClose(producers, log, partitions, tail);
@@ -83,10 +84,12 @@ final class ProduceRun {
             }
             long closeNs = (long) (settings.closeSeconds() * 1e9);
             producers.close(Duration.ofNanos(closeNs));
-            long consumed = tail == null ? 0 : tail.await(counters.acked(), closeNs);
+            if (tail != null) {
+                tail.await(counters.acked(), closeNs);
+            }
             end(ticker);
             log.finish(records);
-            summary(producers, consumed);
+            summary(producers);
             return LoadMain.OK;
         } finally {
             end(ticker);
@@ -111,7 +114,7 @@ final class ProduceRun {
 
     private Producers producers() {
         return settings.transactionRecords() > 0 ? new Transactions(settings, caller, control)
-            : new Connections(settings.kafka(), settings.connections());
+            : new Connections(settings.kafka(), settings.topics().size() * settings.connections());
     }
 
     private Recording recording() throws IOException {
@@ -122,11 +125,9 @@ final class ProduceRun {
         return histograms;
     }
 
-    private Tail.Sink sink(ReadLog reads) {
-        if (reads != null) {
-            return reads::add;
-        }
-        return (record, payload, readNs) -> histograms.read(clock.mono(payload.dueEpochNs()), readNs);
+    private Map<String, Object> consumed() {
+        return consumer == null ? Map.of()
+            : Map.of("consumed", consumer.consumed(), "consumed_by_group", consumer.consumedByGroup());
     }
 
     /** Handles the lines that only a producing run knows. */
@@ -146,7 +147,7 @@ final class ProduceRun {
             } else if (line.equals("compression")) {
                 mark("compression", Map.of("rate", producers.compressionRate()));
             } else if (line.equals("totals")) {
-                mark("totals", consumer == null ? Map.of() : Map.of("consumed", consumer.consumed()));
+                mark("totals", consumed());
             } else {
                 return false;
             }
@@ -188,11 +189,11 @@ final class ProduceRun {
         }
     }
 
-    /** Waits until every producer has metadata of the topic. */
+    /** Waits until every producer has metadata of its topic. */
     private int awaitPartitions(Producers producers) {
         int partitions = 0;
-        for (KafkaProducer<byte[], byte[]> producer : producers.all()) {
-            partitions = awaitPartitions(producer);
+        for (int i = 0; i < producers.all().size(); i++) {
+            partitions = awaitPartitions(producers.all().get(i), settings.topicOf(i));
             if (partitions == 0) {
                 return 0;
             }
@@ -200,17 +201,17 @@ final class ProduceRun {
         return partitions;
     }
 
-    private int awaitPartitions(KafkaProducer<byte[], byte[]> producer) {
+    private int awaitPartitions(KafkaProducer<byte[], byte[]> producer, String topic) {
         long until = System.nanoTime() + (long) (settings.readySeconds() * 1e9);
         String failure = "no answer";
         while (System.nanoTime() < until && !control.stopped()) {
             try {
-                return producer.partitionsFor(settings.topic()).size();
+                return producer.partitionsFor(topic).size();
             } catch (TimeoutException e) {
                 failure = e.getMessage();
             }
         }
-        System.err.println("topic " + settings.topic() + " not usable after " + settings.readySeconds() + " s: last observed '"
+        System.err.println("topic " + topic + " not usable after " + settings.readySeconds() + " s: last observed '"
             + failure + "'; check that it exists and that " + settings.kafka().get(ProducerConfig.BOOTSTRAP_SERVERS_CONFIG)
             + " answers");
         return 0;
@@ -262,7 +263,7 @@ final class ProduceRun {
 
     private Integer partition(long seq, int partitions) {
         return switch (settings.spread()) {
-            case "round-robin" -> (int) (seq % partitions);
+            case "round-robin" -> (int) (seq / settings.topics().size() % partitions);
             case "sticky", "keyed" -> null;
             default -> Integer.valueOf(settings.spread());
         };
@@ -275,7 +276,8 @@ final class ProduceRun {
         byte[] value = settings.values().next(clock.epoch(due), seq);
         Callback callback = (metadata, error) -> answered(answer, due, partition, metadata, error);
         try {
-            producer.send(new ProducerRecord<>(settings.topic(), partition, settings.keys().next(seq), value), callback);
+            producer.send(new ProducerRecord<>(settings.topicOf(seq), partition, settings.keys().next(seq), value),
+                callback);
         } catch (KafkaException | IllegalStateException e) {
             // Some failures are thrown and others go to the callback; each record is counted once.
             if (!answer.known()) {
@@ -320,6 +322,7 @@ final class ProduceRun {
         line.put("anchor_epoch_ns", clock.anchorEpochNs());
         line.put("anchor_mono_ns", clock.anchorMonoNs());
         line.put("topic", settings.topic());
+        line.put("topics", settings.topics().size());
         line.put("partitions", partitions);
         line.put("rate", settings.rate());
         line.put("arrivals", settings.poisson() ? "poisson" : "fixed");
@@ -344,10 +347,11 @@ final class ProduceRun {
         caller.status(line);
     }
 
-    private void summary(Producers producers, long consumed) {
+    private void summary(Producers producers) {
         Map<String, Object> line = event("summary");
         line.put("stopped_by", control.reason());
-        line.put("consumed", consumed);
+        line.put("consumed", 0);
+        line.putAll(consumed());
         line.putAll(counters.totals());
         line.put("metrics", producers.metrics());
         caller.status(line);

@@ -9,29 +9,41 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Properties;
 
 /** Settings of one producing run. Times are seconds unless the name says otherwise. */
-record ProduceSettings(String producer, String topic, Path out, Path stopFile, double rate, double duration,
+record ProduceSettings(String producer, List<String> topics, Path out, Path stopFile, double rate, double duration,
                        boolean poisson, long seed, int size, int connections, boolean closedLoop, String spread, double readySeconds,
                        double closeSeconds, boolean control, boolean startPaused, boolean histogram, boolean consume,
                        int transactionRecords, int abortEvery, Properties kafka, CommandConfig commandConfig,
-                       Keys keys, Values values, String consumeFrom) {
+                       Keys keys, Values values, String consumeFrom, int groups, int members) {
 
     static final int MAX_PRODUCER_NAME = 31;
     private static final int MAX_CONNECTIONS = 100;
+    private static final int MAX_CONSUMERS = 300;
     private static final int MAX_KIB = 1_000_000;
     private static final long OPEN_KIB = 64 << 10;
     private static final int DEFAULT_REQUEST_TIMEOUT_MS = 30_000;
 
-    /** The file of the records that the process itself consumes, unless they are counted. */
-    Path consumed() {
-        return out.resolveSibling(out.getFileName() + ".polls");
+    /** The first topic, which record files name. */
+    String topic() {
+        return topics.get(0);
     }
 
-    /** The topic that the process itself consumes. */
-    String consumedTopic() {
-        return consumeFrom == null ? topic : consumeFrom;
+    /** The topic of a record, and of the producer with that index: the topics take turns. */
+    String topicOf(long seq) {
+        return topics.get((int) (seq % topics.size()));
+    }
+
+    /** The file of the records that a group of the process itself consumes, unless they are counted. */
+    Path consumed(int group) {
+        return out.resolveSibling(out.getFileName() + ".polls" + (groups == 0 ? "" : "." + (group + 1)));
+    }
+
+    /** The topics that the process itself consumes. */
+    List<String> consumedTopics() {
+        return consumeFrom == null ? topics : List.of(consumeFrom);
     }
 
     /** The number of records in the full schedule. */
@@ -43,7 +55,8 @@ record ProduceSettings(String producer, String topic, Path out, Path stopFile, d
         parser.addArgument("--producer").required(true).type(OptionTypes.name(MAX_PRODUCER_NAME)).metavar("NAME")
             .help("Name that the records carry.");
         parser.addArgument("--bootstrap").required(true).metavar("HOST:PORT").help("Bootstrap servers.");
-        parser.addArgument("--topic").required(true).help("Topic to write.");
+        parser.addArgument("--topic").required(true)
+            .help("Topic to write, or several with as many partitions each, separated by commas.");
         parser.addArgument("--out").required(true).type(OptionTypes.path()).metavar("FILE").help("New file for the results.");
         parser.addArgument("--rate").type(OptionTypes.positive()).setDefault(100.0).help("Records per second.");
         parser.addArgument("--duration").type(OptionTypes.positive()).setDefault(3600.0).metavar("SECONDS")
@@ -66,12 +79,16 @@ record ProduceSettings(String producer, String topic, Path out, Path stopFile, d
             .help("Due times: evenly spaced, or of a Poisson process.");
         parser.addArgument("--seed").type(Long.class).setDefault(0L).metavar("N").help("Seed of the Poisson process.");
         parser.addArgument("--connections").type(OptionTypes.integer(MAX_CONNECTIONS)).setDefault(1).metavar("N")
-            .help("Producers that take the records in turn.");
+            .help("Producers of each topic, which take its records in turn.");
         parser.addArgument("--unanswered-kib").type(OptionTypes.integer(MAX_KIB)).metavar("KIB")
             .help("Closed loop: a producer waits while this much has no answer.");
         parser.addArgument("--record").choices("records", "histogram").setDefault("records")
             .help("Keep every record, or histograms of named windows.");
         parser.addArgument("--consume").choices("no", "yes").setDefault("no").help("Consume the topic in this process too.");
+        parser.addArgument("--groups").type(OptionTypes.integer(MAX_CONSUMERS)).metavar("N")
+            .help("Consume each topic in this process with so many consumer groups.");
+        parser.addArgument("--members").type(OptionTypes.integer(MAX_CONSUMERS)).setDefault(1).metavar("N")
+            .help("Consumers of each group.");
         parser.addArgument("--consume-from").metavar("TOPIC")
             .help("Consume the committed copies that another job writes to this topic, which has as many partitions.");
     }
@@ -108,15 +125,19 @@ record ProduceSettings(String producer, String topic, Path out, Path stopFile, d
 
     static ProduceSettings of(Namespace options, ArgumentParser parser) throws ArgumentParserException, IOException {
         CommandConfig file = CommandConfig.of(options);
-        ProduceSettings settings = new ProduceSettings(options.getString("producer"), options.getString("topic"),
+        ProduceSettings settings = new ProduceSettings(options.getString("producer"),
+            List.of(options.getString("topic").split(",", -1)),
             options.get("out"), options.get("stop_file"), options.getDouble("rate"), options.getDouble("duration"),
             options.getString("arrivals").equals("poisson"), options.getLong("seed"), options.getInt("size"), options.getInt("connections"), options.get("unanswered_kib") != null,
             options.getString("spread"), options.getDouble("ready_seconds"), options.getDouble("close_seconds"),
             options.getString("control").equals("stdin"), options.getString("start").equals("paused"),
             options.getString("record").equals("histogram"),
-            options.getString("consume").equals("yes") || options.getString("consume_from") != null,
+            options.getString("consume").equals("yes") || options.getString("consume_from") != null
+                || options.get("groups") != null,
             orZero(options.getInt("transaction_records")), orZero(options.getInt("abort_every")), kafka(options, file), file,
-            new Keys(options), new Values(options), options.getString("consume_from"));
+            new Keys(options), new Values(options), options.getString("consume_from"),
+            orZero(options.getInt("groups")), options.getInt("members"));
+        settings.checkTopicsAndGroups(parser);
         int least = Payload.minimumSize(settings.producer);
         if (settings.size < least) {
             throw new ArgumentParserException("argument --size: observed " + settings.size + "; a record of producer "
@@ -139,6 +160,16 @@ record ProduceSettings(String producer, String topic, Path out, Path stopFile, d
                 + " records from --rate times --duration; lower one of them", parser);
         }
         return settings;
+    }
+
+    private void checkTopicsAndGroups(ArgumentParser parser) throws ArgumentParserException {
+        if (topics.size() > 1 && (transactionRecords > 0 || consumeFrom != null)) {
+            throw new ArgumentParserException("argument --topic: observed " + topics.size() + " topics;"
+                + " --transaction-records and --consume-from need a single one", parser);
+        }
+        if (members > 1 && groups == 0) {
+            throw new ArgumentParserException("argument --members: observed without --groups", parser);
+        }
     }
 
     private static int orZero(Integer value) {

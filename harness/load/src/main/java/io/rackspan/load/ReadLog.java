@@ -40,7 +40,7 @@ final class ReadLog implements AutoCloseable {
         out.write(bytes);
     }
 
-    void add(ConsumerRecord<byte[], byte[]> record, Payload payload, long readNs) throws IOException {
+    synchronized void add(ConsumerRecord<byte[], byte[]> record, Payload payload, long readNs) throws IOException {
         byte[] bytes = entry.array();
         Arrays.fill(bytes, (byte) 0);
         entry.clear();
@@ -52,7 +52,7 @@ final class ReadLog implements AutoCloseable {
     }
 
     @Override
-    public void close() throws IOException {
+    public synchronized void close() throws IOException {
         out.close();
     }
 }

@@ -3,120 +3,139 @@ package io.rackspan.load;
 
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 import java.io.IOException;
-import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Properties;
-import java.util.concurrent.CountDownLatch;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
- * Consumes the topic from its end on, in the process that writes it: one clock measures a record from its due time until a
- * consumer has it.
+ * Consumes the topics from their ends on, in the process that writes them: one clock measures a record from its due
+ * time until a consumer has it.
+ *
+ * <p>Each topic has the same number of consumer groups, or else one consumer without a group. Counts and files are
+ * kept by the number of the group, over all topics.
  */
 final class Tail implements AutoCloseable {
 
-    private static final Duration POLL = Duration.ofMillis(100);
-
-    /** Takes the records of this process, one after the other. */
-    interface Sink {
-        void read(ConsumerRecord<byte[], byte[]> record, Payload payload, long readNs) throws IOException;
-    }
+    private static final long CLOSE_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long READY_PARK_NS = 20_000_000;
 
     private final ProduceSettings settings;
-    private final int partitions;
-    private final Sink sink;
-    private final CountDownLatch ready = new CountDownLatch(1);
-    private final Thread thread = new Thread(this::follow, "tail");
-    private volatile boolean ended;
-    private volatile Exception failure;
-    private volatile long consumed;
+    private final Clock clock;
+    private final Histograms histograms;
+    private final AtomicLongArray consumed;
+    private final List<ReadLog> logs = new ArrayList<>();
+    private final List<TailGroup> groups = new ArrayList<>();
 
-    Tail(ProduceSettings settings, int partitions, Sink sink) {
+    /** Without histograms, every consumed record is written to a file. */
+    Tail(ProduceSettings settings, Clock clock, Histograms histograms) {
         this.settings = settings;
-        this.partitions = partitions;
-        this.sink = sink;
-        thread.setDaemon(true);
+        this.clock = clock;
+        this.histograms = histograms;
+        consumed = new AtomicLongArray(Math.max(1, settings.groups()));
     }
 
-    /** Starts; after it returns, no record that is sent later can be missed. */
-    Tail started() throws IOException {
-        thread.start();
-        try {
-            boolean there = ready.await((long) (settings.readySeconds() * 1000), TimeUnit.MILLISECONDS);
-            if (!there || failure != null) {
-                throw new IOException("the consumer does not know the end of " + settings.consumedTopic() + " after "
-                    + settings.readySeconds() + " s", failure);
+    /** After it returns, no record that is sent later can be missed, and no group is rebalancing. */
+    void start(int partitions) throws IOException {
+        // A group of an earlier run may still wait for members that were killed.
+        String run = UUID.randomUUID().toString().substring(0, 8);
+        for (int index = 0; index < consumed.length(); index++) {
+            int group = index;
+            if (histograms == null) {
+                logs.add(new ReadLog(settings.consumed(group), settings.consumedTopics().get(0), clock));
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            for (String topic : settings.consumedTopics()) {
+                String id = settings.groups() == 0 ? null : topic + "-group-" + (group + 1) + "-" + run;
+                groups.add(new TailGroup(topic, partitions, id, record -> read(group, record)));
+            }
         }
-        return this;
+        int clients = 0;
+        for (TailGroup group : groups) {
+            for (int member = 0; member < settings.members(); member++) {
+                group.add(properties(clients++));
+            }
+        }
+        awaitReady();
     }
 
-    /** The number of records of this process that were consumed so far. */
+    private void awaitReady() throws IOException {
+        long until = System.nanoTime() + (long) (settings.readySeconds() * 1e9);
+        for (TailGroup group : groups) {
+            while (!group.isReady()) {
+                group.check();
+                if (System.nanoTime() > until) {
+                    throw new IOException(group + " does not know the end of its topic after "
+                        + settings.readySeconds() + " s");
+                }
+                LockSupport.parkNanos(READY_PARK_NS);
+            }
+        }
+    }
+
+    /** The number of records of this process that the slowest group has consumed so far. */
     long consumed() {
-        return consumed;
+        return Collections.min(consumedByGroup());
     }
 
-    /** Waits until so many records of this process were consumed, at most so long; returns the number. */
-    long await(long records, long timeoutNs) throws IOException {
+    List<Long> consumedByGroup() {
+        return IntStream.range(0, consumed.length()).mapToObj(consumed::get).toList();
+    }
+
+    /** Waits until each group has consumed so many records of this process, at most so long. */
+    void await(long records, long timeoutNs) throws IOException {
         long until = System.nanoTime() + timeoutNs;
-        while (consumed < records && failure == null && System.nanoTime() < until) {
+        do {
+            for (TailGroup group : groups) {
+                group.check();
+            }
             LockSupport.parkNanos(1_000_000);
-        }
-        if (failure != null) {
-            throw new IOException("the consumer of " + settings.consumedTopic() + " broke", failure);
-        }
-        return consumed;
+        } while (consumed() < records && System.nanoTime() < until);
     }
 
-    private void follow() {
+    private void read(int group, ConsumerRecord<byte[], byte[]> record) throws IOException {
+        long now = System.nanoTime();
+        Payload payload = Payload.parse(record.value());
+        if (payload == null || !payload.producer().equals(settings.producer())) {
+            return;
+        }
+        if (histograms == null) {
+            logs.get(group).add(record, payload, now);
+        } else {
+            histograms.read(clock.mono(payload.dueEpochNs()), now);
+        }
+        consumed.incrementAndGet(group);
+    }
+
+    private Properties properties(int client) {
         Properties p = settings.commandConfig().connection();
         p.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, settings.kafka().get(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG));
-        p.putIfAbsent(ConsumerConfig.CLIENT_ID_CONFIG, "tail-" + settings.producer());
+        String name = p.getProperty(ConsumerConfig.CLIENT_ID_CONFIG, "tail-" + settings.producer());
+        p.put(ConsumerConfig.CLIENT_ID_CONFIG, client == 0 ? name : name + "-" + (client + 1));
         p.put(ConsumerConfig.KEY_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
         p.put(ConsumerConfig.VALUE_DESERIALIZER_CLASS_CONFIG, ByteArrayDeserializer.class.getName());
-        p.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
         if (settings.consumeFrom() != null) {
             p.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
         }
-        try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(p)) {
-            List<TopicPartition> all = IntStream.range(0, partitions)
-                .mapToObj(n -> new TopicPartition(settings.consumedTopic(), n)).toList();
-            consumer.assign(all);
-            consumer.seekToEnd(all);
-            all.forEach(consumer::position);
-            ready.countDown();
-            while (!ended) {
-                for (ConsumerRecord<byte[], byte[]> record : consumer.poll(POLL)) {
-                    long now = System.nanoTime();
-                    Payload payload = Payload.parse(record.value());
-                    if (payload != null && payload.producer().equals(settings.producer())) {
-                        sink.read(record, payload, now);
-                        consumed++;
-                    }
-                }
-            }
-        } catch (IOException | RuntimeException e) {
-            failure = e;
-            ready.countDown();
-        }
+        return p;
     }
 
     @Override
-    public void close() {
-        ended = true;
-        try {
-            thread.join(10_000);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+    public void close() throws IOException {
+        long until = System.nanoTime() + CLOSE_NS;
+        groups.forEach(TailGroup::stop);
+        for (TailGroup group : groups) {
+            group.join(until);
+        }
+        for (ReadLog log : logs) {
+            log.close();
         }
     }
 }

@@ -22,7 +22,8 @@ import java.util.concurrent.ExecutionException;
 
 /**
  * Describes a cluster, creates topics on request, and deletes them when it ends: on a stop line, on SIGTERM, and when
- * its caller has died. A request is a line {@code create ["NAME", "PARTITIONS", "REPLICAS", "KEY=VALUE", ...]}, or
+ * its caller has died. A request is a line
+ * {@code create ["NAME", "PARTITIONS", "REPLICAS", "NUMBER", "KEY=VALUE", ...]}, or
  * {@code leaders}. A step that fails has an {@code error} in its status line.
  */
 final class TopicsRun {
@@ -116,11 +117,12 @@ final class TopicsRun {
 
     private Map<String, Object> create(List<String> words) throws ExecutionException, InterruptedException {
         Map<String, String> settings = new LinkedHashMap<>();
-        for (String setting : words.subList(3, words.size())) {
+        for (String setting : words.subList(4, words.size())) {
             String[] pair = setting.split("=", 2);
             settings.put(pair[0], pair[1]);
         }
-        return topics.create(words.get(0), Integer.parseInt(words.get(1)), Short.parseShort(words.get(2)), settings);
+        return topics.create(words.get(0), Integer.parseInt(words.get(1)), Short.parseShort(words.get(2)),
+            Integer.parseInt(words.get(3)), settings);
     }
 
     /** Runs a step and prints its status line; returns whether it succeeded. */
