@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import json
+import os
 import re
 from dataclasses import dataclass
 from functools import cached_property
@@ -14,6 +15,8 @@ from harness.common.errors import environment_error
 from harness.common.paths import project_root
 
 KINDS = ("rackspan", "stock")
+# Set for system tests that run with a distribution: the build that the name `rackspan` stands for.
+UNDER_TEST = "RACKSPAN_UNDER_TEST"
 
 
 @dataclass(frozen=True)
@@ -104,8 +107,10 @@ def _custom_build(name: str) -> Path | None:
 def find(distribution: str, built: Path | None = None) -> Distribution:
     """The newest built distribution of a kind (rackspan, stock), the custom build of a name, or the one at a path.
 
-    Raises RackspanError (exit code 4).
+    In a system test, `rackspan` is the build under test. Raises RackspanError (exit code 4).
     """
+    if distribution == "rackspan" and built is None:
+        distribution = os.environ.get(UNDER_TEST) or distribution
     built = built or project_root() / "build" / "dist"
     if distribution in KINDS:
         homes = [p for p in built.glob(f"{distribution}-kafka_*") if (p / "libs").is_dir()]
@@ -118,6 +123,15 @@ def find(distribution: str, built: Path | None = None) -> Distribution:
         home = max(homes, key=lambda p: [int(n) for n in re.findall(r"\d+", p.name)])
     else:
         home = (_custom_build(distribution) or Path(distribution)).resolve()
+        if not distribution or not home.exists():
+            links = (project_root() / "build" / "custom").glob("*/current")
+            custom = ", ".join(sorted(link.parent.name for link in links if link.is_dir()))
+            raise environment_error(
+                f"distribution {distribution!r} not found",
+                observed=f"no custom build or folder has that name; custom builds: {custom or 'none'}",
+                do="use rackspan, stock, a custom build or the folder of an unpacked distribution; "
+                "`rackspan build --patches FOLDER --name NAME` makes a custom build",
+            )
     missing = [
         name for name in ("bin/kafka-server-start.sh", "bin/kafka-storage.sh", "libs") if not (home / name).exists()
     ]
