@@ -15,9 +15,12 @@ from harness.cli.options import given_options
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import JAVA, NETWORKS, install
 from harness.cluster.disk_image import FileSystem
+from harness.cluster.lifecycle import require_features
+from harness.cluster.refusals import MIN_RACKS
 from harness.common.errors import Exit, usage_error
 from harness.common.own_files import require_own
 from harness.common.paths import output_root
+from harness.distribution.locate import find
 from harness.spec.cluster_spec import parse
 from harness.spec.links import bits
 from harness.spec.rackspan_level import at_level
@@ -49,11 +52,20 @@ def soak(
     ] = "q:0,a:1,b:1,c:1",
     controllers: Annotated[int, typer.Option(min=1, metavar="COUNT", help="Number of controllers.")] = 1,
     distribution: Annotated[
-        str, typer.Option(metavar="rackspan|stock|FOLDER", help="Kafka distribution that the nodes run.")
+        str,
+        typer.Option(
+            metavar="rackspan|stock|NAME|FOLDER", help="Kafka distribution or custom build that the nodes run."
+        ),
     ] = "rackspan",
     min_racks: Annotated[
-        int, typer.Option(min=0, metavar="COUNT", help="Value of min.insync.racks for the topics; 0 leaves it unset.")
-    ] = 2,
+        int | None,
+        typer.Option(
+            min=0,
+            metavar="COUNT",
+            help="Value of min.insync.racks for the topics; 0 leaves it unset.",
+            show_default="2, or 0 without Rackspan's patches",
+        ),
+    ] = None,
     rate: Annotated[float, typer.Option(min=1, metavar="RECORDS", help="Records per second for each producer.")] = 100,
     faults: Annotated[
         str,
@@ -132,7 +144,7 @@ def soak(
     against: Annotated[
         str | None,
         typer.Option(
-            metavar="stock|FOLDER",
+            metavar="stock|rackspan|NAME|FOLDER",
             help="Instead of faults, run random workloads and operations on --distribution and on this baseline, "
             "and fail if --distribution is worse. The default of --out is then build/differential.",
             show_default="none",
@@ -190,6 +202,10 @@ def soak(
     file_systems = _file_systems(disks, spec.backend)
     can = {*BACKENDS[spec.backend].capabilities, *abilities(spec, file_systems)}
     kinds = kinds_of(faults, can)
+    build = find(spec.distribution)
+    if min_racks is None:
+        min_racks = 2 if build.kind == "rackspan" else 0
+    require_features(build, [*spec.features, *([MIN_RACKS] if min_racks else [])])
     require_own(place, SIGNATURES | LOG_SIGNATURE)
     report.check_folder(place, "check")
     progress = ConsoleProgress()

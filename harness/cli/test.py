@@ -33,10 +33,12 @@ from harness.common.errors import Exit, environment_error, usage_error
 from harness.common.installation import is_installed
 from harness.common.paths import output_root, project_root
 from harness.distribution.build import archive_spark_classes, build, fetch_object_store, gradle
+from harness.ducktape_support.options import Options
 from harness.ducktape_support.session import failures, read_report
-from harness.ducktape_support.suites import CLIENT_TESTS, chosen_tests, include, path_in_project
+from harness.ducktape_support.suites import CLIENT_TESTS, chosen_tests, include
 from harness.test_runner import stage_list, stage_selection, test_stages, test_times
 from harness.test_runner.changed_files import changed_files
+from harness.test_runner.named_tests import Request
 from harness.test_runner.second_attempts import flaky
 from harness.test_runner.shards import SHARDS, THIRDS, Shard, named_third
 from harness.test_runner.stage_list import (
@@ -46,7 +48,6 @@ from harness.test_runner.stage_list import (
     SAFETY,
     SYSTEM_TESTS,
     ListedStage,
-    system_tests,
 )
 from harness.third_party_clients.prepare import prepare
 
@@ -106,6 +107,25 @@ def test(
             metavar="NUMBER|commit|today", help="Run only this third of --safety and --shard.", show_default="all"
         ),
     ] = None,
+    distribution: Annotated[
+        str | None,
+        typer.Option(
+            metavar="rackspan|stock|NAME|FOLDER",
+            help="Build under test. Without SUITE, run the suite any_broker, and plan if it is built on Rackspan.",
+            show_default="rackspan",
+        ),
+    ] = None,
+    repeat: Annotated[
+        int | None, typer.Option(min=1, metavar="COUNT", help="Run each system test this often.", show_default="1")
+    ] = None,
+    parameters: Annotated[
+        str | None,
+        typer.Option(metavar="JSON", help="Arguments for the system tests.", show_default="each test's own"),
+    ] = None,
+    globals_: Annotated[
+        str | None,
+        typer.Option("--globals", metavar="JSON|FILE", help="Globals of ducktape.", show_default="none"),
+    ] = None,
 ) -> None:
     """Run the default tests, selected stages, or selected system tests. Failures are listed first."""
     folder = results_folder()
@@ -125,14 +145,18 @@ def test(
             observed=f"system tests: {' '.join(suites)}",
             do="pass either system tests or stages",
         )
+    request = Request(suites or [], distribution, Options(repeat, parameters, globals_))
+    suites = request.checked_suites(with_stages=bool(stage or full or show or in_parts or changed))
     if not suites and is_installed():
         raise usage_error(
             "no system tests were named",
             observed="an installed Rackspan has the system tests, but not the project's other test stages",
             do="name a suite such as `smoke` or a test file of your own, or run `./rackspan test` in a checkout",
         )
-    named = chosen_tests(suites or [])
+    named = chosen_tests(suites)
     progress = ConsoleProgress()
+    if suites:
+        request.options.with_configured(progress)  # reports problems of ducktape's configuration before the build
     _set_seed(seed, full, progress)
     if in_parts:
         listed = _parts(folder, safety, shard, third, progress)
@@ -154,11 +178,9 @@ def test(
     whole = not (suites or stage or in_parts)
     _prepare([item.name for item in chosen], named, full=full or shard is not None, checks=whole, progress=progress)
     ready = time.monotonic()
-    wanted = (
-        [system_tests(SYSTEM_TESTS, [*map(path_in_project, suites)], folder)]
-        if suites
-        else [item.stage() for item in chosen]
-    )
+    wanted = [request.stage(suites, folder)] if suites else [item.stage() for item in chosen]
+    if tested := request.describe_build():
+        progress.note(tested)
     results = test_stages.run(wanted, folder / "logs", progress, jobs, extra)
     times = test_times.write(folder, results, ready - begin, time.monotonic() - ready)
     report_failures(folder)
@@ -166,6 +188,8 @@ def test(
         err.print(stage_list.skipped_without_full(listed), markup=False)
     err.print(f"durations of the stages and the slowest tests: {times}", markup=False)
     counts = test_stages.total(results)
+    if tested:
+        err.print(tested, markup=False)
     out.print(str(counts))
     if counts.failed:
         raise typer.Exit(Exit.FAILED)

@@ -52,8 +52,8 @@ def up(
     distribution: Annotated[
         str | None,
         typer.Option(
-            metavar="rackspan|stock|FOLDER",
-            help="Kafka distribution that the nodes run.",
+            metavar="rackspan|stock|NAME|FOLDER",
+            help="Kafka distribution or custom build that the nodes run.",
             show_default=_DEFAULTS.distribution,
         ),
     ] = None,
@@ -135,6 +135,9 @@ def up(
         existing = KafkaCluster.open(spec.name)
         asked = {*options, *(["broker"] if settings else []), *(["links"] if links else [])}
         unmet = [key for key in differences(spec, existing.state.spec) if file or key in asked]
+        is_asked = "distribution" not in unmet and (file or distribution)
+        if is_asked and (build := find(spec.distribution)).custom_name and build != existing.distribution:
+            unmet.append(f"the build, which is {existing.distribution.version} and not {build.version}")
         unmet += ["monitoring"] if monitored and not (existing.folder / "monitoring").exists() else []
         if unmet:
             raise usage_error(

@@ -85,7 +85,7 @@ def _make(distribution: Distribution, path: Path, update: Update) -> None:
     address = f"127.{block}.255.1"  # above every rack's
     try:
         _run_once(distribution, LocalHost("class archive", address, str(folder)), folder / "archive.jsa", update)
-        for old in path.parent.glob(f"{distribution.version}-*.jsa"):
+        for old in path.parent.glob(f"{distribution.version}-{'?' * 12}.jsa"):  # a custom build's name is longer
             old.unlink()  # of an earlier build or JDK; a JVM that has it mapped keeps it
         (folder / "archive.jsa").replace(path)
     finally:

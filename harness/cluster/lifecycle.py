@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from pathlib import Path
 
 from harness.backends import BACKENDS
@@ -25,6 +25,7 @@ from harness.distribution.known_settings import cluster_defaults, known_settings
 from harness.distribution.locate import Distribution, anchored, find
 from harness.spec import cluster_state, kafka_settings
 from harness.spec.cluster_spec import KRAFT_VERSION, NAME, ClusterSpec
+from harness.spec.rackspan_level import FEATURE
 from harness.spec.topology import plan
 
 
@@ -65,7 +66,10 @@ def up(spec: ClusterSpec, seconds: float, progress: Progress, *, tied: bool) -> 
         cluster_folders.create(folder)
         block = _claim(folder, spec)
         state = cluster_state.State(
-            spec=_anchored(spec), distribution=str(distribution.home), block=block, cluster_id=storage.random_id()
+            spec=with_absolute_paths(spec),
+            distribution=str(distribution.home),
+            block=block,
+            cluster_id=storage.random_id(),
         )
         state.nodes = {node.name: cluster_state.NodeRecord() for node in plan(spec, block).nodes}
         state.save(folder)
@@ -125,12 +129,12 @@ def remove(name: str) -> bool:
 
 def differences(one: ClusterSpec, other: ClusterSpec) -> list[str]:
     """The keys in which two specs differ."""
-    theirs = dict(_anchored(other))
-    return [key for key, value in _anchored(one) if value != theirs[key]]
+    theirs = dict(with_absolute_paths(other))
+    return [key for key, value in with_absolute_paths(one) if value != theirs[key]]
 
 
 def _up_again(members: Members, spec: ClusterSpec, seconds: float, tied: bool) -> Members:
-    if _anchored(members.state.spec) not in (_anchored(spec), _anchored(_with_supported_quorum(spec))):
+    if with_absolute_paths(members.state.spec) not in map(with_absolute_paths, (spec, _with_supported_quorum(spec))):
         raise usage_error(
             f"cluster {spec.name!r} already has data from a different spec",
             observed="its data was kept when it was stopped",
@@ -174,7 +178,7 @@ def _with_supported_quorum(spec: ClusterSpec) -> ClusterSpec:
     return spec.model_copy(update={"features": {KRAFT_VERSION: 0} | spec.features})
 
 
-def _anchored(spec: ClusterSpec) -> ClusterSpec:
+def with_absolute_paths(spec: ClusterSpec) -> ClusterSpec:
     """Returns the spec with absolute paths, because later commands may run in another folder."""
     nodes = {
         name: node.model_copy(update={"distribution": anchored(node.distribution)}) if node.distribution else node
@@ -186,9 +190,26 @@ def _anchored(spec: ClusterSpec) -> ClusterSpec:
     return spec.model_copy(update={"distribution": anchored(spec.distribution), "nodes": nodes, "hosts": hosts})
 
 
+def require_features(distribution: Distribution, names: Collection[str]) -> None:
+    """Raises RackspanError (exit code 2) if a build of stock Kafka lacks one of Rackspan's settings or its feature."""
+    wanted = (
+        sorted({*kafka_settings.RACKSPAN_ONLY, FEATURE}.intersection(names)) if distribution.kind == "stock" else []
+    )
+    # The user's own patch may have added the setting.
+    if missing := [name for name in wanted if name == FEATURE or name not in known_settings(distribution)]:
+        raise usage_error(
+            f"Rackspan is needed for {', '.join(missing)}",
+            observed=f"{distribution.version} does not have Rackspan's patches",
+            do="leave that out, or use the distribution rackspan or a custom build on it",
+        )
+
+
 def _check_settings(spec: ClusterSpec, distribution: Distribution, progress: Progress) -> None:
     """Rejects a cluster default that the distribution does not have, and warns of settings that may have no effect."""
-    if spec.cluster_defaults.keys() & kafka_settings.RACKSPAN_ONLY and spec.distribution != "rackspan":
+    if not any(node.distribution for node in spec.nodes.values()):
+        require_features(distribution, [*spec.features, *spec.settings, *spec.broker, *spec.controller])
+    is_current = distribution.kind == "rackspan" and (spec.distribution == "rackspan" or distribution.custom_name)
+    if spec.cluster_defaults.keys() & kafka_settings.RACKSPAN_ONLY and not is_current:
         cluster_defaults(spec.cluster_defaults, known_settings(distribution))
     given = [spec.settings, spec.broker, spec.controller, *(node.settings for node in spec.nodes.values())]
     foreign = sorted({name for settings in given for name in settings if not kafka_settings.is_known(name)})

@@ -47,7 +47,7 @@ def spec_of(name: str, distribution: str, level: int | None = None) -> ClusterSp
             "metrics": False,
             "users": [USER],
             "settings": _SETTINGS,
-            "broker": _BROKER | ({MIN_RACKS: 2} if find(distribution).patches else {}),
+            "broker": _BROKER | ({MIN_RACKS: 2} if find(distribution).kind == "rackspan" else {}),
             **(at_level(level) if level else {}),
         }
     )

@@ -54,8 +54,12 @@ FILES = {
 
 
 def tag_of(distribution: Distribution) -> str:
-    """The name of its image: another build has another."""
-    return f"rackspan:{distribution.version}-{distribution.digest}"
+    """The name of its image: another build has another, and that of a custom build has the build's name."""
+    label, custom = distribution.version, distribution.custom_name
+    if custom and f"-{custom}-" not in label:  # its folder was renamed
+        label = f"{custom}-{label}"
+    allowed = re.sub(r"^[.-]|[^A-Za-z0-9_.-]", "_", label)[:115]  # a tag has at most 128 characters
+    return f"rackspan:{allowed}-{distribution.digest}"
 
 
 def make(engine: Any, distribution: Distribution, progress: Progress) -> str:

@@ -8,15 +8,24 @@ from __future__ import annotations
 
 import ast
 import inspect
+import json
+import os
+import sys
 import textwrap
+from pathlib import Path
 from typing import Any
 
 from ducktape import errors
 from ducktape.command_line import main as ducktape
+from ducktape.command_line.defaults import ConsoleDefaults
+from ducktape.json_serializable import DucktapeJSONEncoder
 from ducktape.tests import runner, runner_client
+from ducktape.tests.result import TestResult
 from ducktape.tests.scheduler import TestScheduler
 
+from harness.common.paths import project_root
 from harness.common.retry_policy import TIMEOUTS, is_retryable
+from harness.ducktape_support.caller import own_python_path
 from harness.ducktape_support.reuse import is_last
 from harness.ducktape_support.set_up import raised_in_set_up
 from harness.ducktape_support.strict_loader import StrictLoader
@@ -75,8 +84,28 @@ def requested_spec(*code: Any) -> str:
     return ""
 
 
-if __name__ == "__main__":
+class FailedSymbols(ducktape.FailedTestSymbolReporter):  # type: ignore[misc]  # ducktape has no types
+    """Names failed tests by absolute paths. ducktape's own reporter crashes on a test outside the current folder."""
+
+    def to_symbol(self, result: Any) -> str:
+        cell = f"@{json.dumps(result.injected_args, cls=DucktapeJSONEncoder)}" if result.injected_args else ""
+        return f"{result.file_name}::{result.cls_name}.{result.function_name}{cell}"
+
+
+def main() -> None:
+    """Runs ducktape in the caller's folder, and writes only below the results folder."""
     runner.TestScheduler = BySpec
     runner_client.RunnerClient = SelectiveRetries
     ducktape.TestLoader = StrictLoader
+    ducktape.FailedTestSymbolReporter = FailedSymbols
+    as_json = TestResult.to_json
+    TestResult.to_json = lambda result: as_json(result) | {"file": result.file_name}
+    metadata = Path(ducktape.parse_args(sys.argv[1:])["results_root"], ".ducktape")
+    ConsoleDefaults.METADATA_DIR, ConsoleDefaults.SESSION_ID_FILE = str(metadata), str(metadata / "session_id")
+    # This program had to be found first. The programs that tests start find the caller's packages first.
+    os.environ["PYTHONPATH"] = os.pathsep.join([*own_python_path(), str(project_root())])
     ducktape.main()
+
+
+if __name__ == "__main__":
+    main()

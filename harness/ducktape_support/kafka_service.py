@@ -286,7 +286,7 @@ class KafkaRacks(SlotService):
         """Gives the cluster to the tests to come; returns why it cannot be given, "" if it was."""
         if self._clusters is None or self._shared is None or self._shared.settings is None:
             return "it is not shared"
-        if not self.kafka.distribution.patches and self.logged("controllers", ELR_CLEARED):
+        if self.kafka.distribution.kind == "stock" and self.logged("controllers", ELR_CLEARED):
             return "eligible leaders of a topic were cleared"
         reason = made_reusable(self.kafka, self._shared.settings)
         if reason:

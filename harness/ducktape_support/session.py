@@ -15,7 +15,7 @@ import sys
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -23,16 +23,17 @@ from typing import Any
 from harness.backends import BACKENDS
 from harness.common.atomic_files import write_aside
 from harness.common.errors import Exit, RackspanError, usage_error
-from harness.common.installation import is_installed
-from harness.common.paths import output_root, project_root
+from harness.common.paths import output_root, project_root, state_home
 from harness.common.process_tree import children, end_on_signals, end_with_parent
 from harness.common.progress import Progress
 from harness.common.wait import wait_for
-from harness.distribution.locate import anchored
+from harness.distribution.locate import UNDER_TEST, anchored, find
+from harness.ducktape_support.caller import command_line, own_python_path
+from harness.ducktape_support.options import Options
 from harness.ducktape_support.session_load_client import session_load_client
 from harness.ducktape_support.shared_clusters import SharedCluster, session_clusters
 from harness.ducktape_support.stale_clusters import remove_abandoned
-from harness.ducktape_support.suites import chosen_tests, files_with_tests, path_in_project
+from harness.ducktape_support.suites import absolute_symbol
 from harness.hosts.host import Capability
 from harness.network import namespaces
 from harness.network.netns_support import attempt
@@ -49,7 +50,7 @@ _ATTEMPT = re.compile(r"runs? [\d, ]+ summary:")  # heads what ducktape reports 
 @dataclass(frozen=True)
 class TestOutcome:
     """One test: `status` as ducktape names it, FLAKY if it passed at the second attempt only; `why` the first line of
-    its last failure; `folder` its logs and runs.
+    its last failure; `folder` its logs and runs; `symbol` and `options` the arguments that repeat it.
     """
 
     test: str
@@ -58,6 +59,7 @@ class TestOutcome:
     why: str
     folder: Path
     symbol: str
+    options: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -97,39 +99,39 @@ def run_suite(
     attempts: int = 1,
     subset: int = 0,
     subsets: int = 1,
+    options: Options | None = None,
 ) -> SessionResult:
-    """Runs suites (YAML files), folders, files or `file::Class.method`, one test after the other.
+    """Runs suites (YAML files), folders, files or `file::Class.method` in the current folder, one test at a time.
 
     Clusters that an earlier, killed session left are ended before and those of this one after. With more than one
     attempt a test is retried after a set-up failure, and is distinguished from those that passed at once.
     With several `subsets`, only every n-th test runs, starting at the index `subset`.
+    The global `distribution` names the build under test. `globals_` are added to those of the `options`.
     Raises RackspanError (exit code 2) if there is nothing to run, or a test cannot be loaded.
     """
     progress = progress or Progress()
-    symbols = [path_in_project(path) for path in paths]
+    symbols = [absolute_symbol(path) for path in paths]
+    options = (options or Options()).with_configured(progress)
+    injected = options.read_parameters() is not None
+    globals_ = options.read_globals() | dict(globals_ or {})
+    under_test = _under_test(globals_, progress)
     for name in remove_abandoned():
         progress.note(f"cluster {name} of an interrupted session removed")
     folder = results.resolve() / f"{datetime.now(UTC):%Y%m%dT%H%M%S.%fZ}"
     folder.mkdir(parents=True)
-    rights, no_networks = _rights(globals_ or {})
+    rights, no_networks = _rights(globals_)
     if no_networks:
         progress.note(f"tests that need networks between racks are skipped: {no_networks}")
-    command = [*rights, sys.executable, "-m", "harness.ducktape_support.ducktape_main", "--cluster", CLUSTER]
+    command = [*rights, sys.executable, "-P", "-m", "harness.ducktape_support.ducktape_main", "--cluster", CLUSTER]
     command += ["--results-root", str(folder), f"--subset={subset}", f"--subsets={subsets}"]
-    command += [
-        "--globals",
-        json.dumps(dict(globals_ or {})),
-        "--deflake",
-        str(attempts),
-        *symbols,
-    ]
+    command += [*replace(options, globals=json.dumps(globals_)).arguments(), f"--deflake={attempts}", *symbols]
     log = folder / "ducktape.log"
     try:
         with (
             session_load_client(folder / "load-client") as load_client,
             session_clusters(folder / "clusters") as clusters,
         ):
-            environment = {**clusters.environment, **load_client, NO_NETWORKS: no_networks}
+            environment = {**clusters.environment, **load_client, **under_test, NO_NETWORKS: no_networks}
             code = _run(command, log, progress, environment, clusters.pipe)
             failed_clusters = clusters.close()
     finally:
@@ -140,21 +142,31 @@ def run_suite(
         reason = log.read_text(errors="replace").strip().rpartition("\n")[2] or f"ducktape exited with {code}"
         raise usage_error("no system test was run", observed=reason, do=f"correct the tests or their names; see {log}")
     charge(report, failed_clusters)
-    _name_own_files(report, chosen_tests(symbols))
+    _add_repetitions(report, options.to_repeat(globals_), injected=injected)
     outcomes = read_report(report)
     bad = code != 0 or any(o.status == "FAIL" for o in outcomes)
     return SessionResult(report.parent, tuple(outcomes), Exit.FAILED if bad else Exit.OK)
 
 
-def _name_own_files(report: Path, chosen: Sequence[Path]) -> None:
-    """Adds to report.json the file of each test from outside the project, which its module name does not tell."""
-    own = [file for path in chosen if not path.is_relative_to(project_root()) for file in files_with_tests(path)]
-    if not own:
-        return
+def _under_test(globals_: Mapping[str, Any], progress: Progress) -> dict[str, str]:
+    """Names the build under test, and returns the environment that selects it. Raises RackspanError."""
+    if "distribution" not in globals_:
+        return {}
+    name = str(globals_["distribution"])
+    progress.note(f"build under test: {find(name).version}")
+    return {UNDER_TEST: anchored(name)}
+
+
+def _add_repetitions(report: Path, options: Sequence[str], *, injected: bool) -> None:
+    """Adds to each test of report.json the `cell` and the `options` with which `rackspan test` runs it again.
+
+    Parameters that were `injected` select no cell of the test's own, so they are injected again.
+    """
     data = json.loads(report.read_text(encoding="utf-8"))
     for row in data["results"]:
-        ending = "/" + str(row["module_name"]).replace(".", "/") + ".py"
-        row["file"] = next((str(file) for file in own if str(file).endswith(ending)), "")
+        parameters = json.dumps(row["injected_args"] or {}, separators=(",", ":"), ensure_ascii=False)
+        row["cell"] = f"@{parameters}" if row["injected_args"] and not injected else ""
+        row["options"] = [*(["--parameters", parameters] if injected else []), *options]
     write_aside(report, json.dumps(data, indent=1) + "\n")
 
 
@@ -191,7 +203,7 @@ def failures(outcomes: Iterable[TestOutcome]) -> list[str]:
     for o in outcomes:
         if o.status in ("FAIL", "FLAKY"):
             text += [f"{o.status} {o.test} ({o.seconds:.0f} s)", f"  {o.why}", f"  logs: {o.folder}"]
-            text += [f"  again: {'' if is_installed() else './'}rackspan test '{o.symbol}'"]
+            text += [f"  again: {command_line(o.symbol, o.options)}"]
     return text
 
 
@@ -199,25 +211,22 @@ def _outcome(row: Mapping[str, Any], folder: Path) -> TestOutcome:
     last_failure = _ATTEMPT.split(str(row.get("summary", "")))[-1]
     why = next((line.strip() for line in last_failure.splitlines() if line.strip()), "")
     name = _PREFIX.sub("", str(row["test_id"]))
-    file = row.get("file") or str(row["module_name"]).replace(".", "/") + ".py"
-    symbol = f"{file}::{row['cls_name']}.{row['function_name']}"
+    file = Path(row.get("file") or str(row["module_name"]).replace(".", "/") + ".py")
+    file = file.relative_to(project_root()) if file.is_relative_to(project_root()) else file
+    symbol = f"{file}::{row['cls_name']}.{row['function_name']}{row.get('cell', '')}"
     seconds = float(row["run_time_seconds"])
-    return TestOutcome(
-        name, str(row["test_status"]).upper(), seconds, why, folder / str(row["relative_results_dir"]), symbol
-    )
+    status, logs = str(row["test_status"]).upper(), folder / str(row["relative_results_dir"])
+    return TestOutcome(name, status, seconds, why, logs, symbol, tuple(row.get("options", ())))
 
 
 def _run(command: Sequence[str], log: Path, progress: Progress, more: Mapping[str, str], pipe: int) -> int:
     """Runs ducktape to its end, reporting each test as it begins and ends. On Ctrl-C it is given time to tear down."""
-    environment = {
-        **os.environ,
-        **more,
-        "PYTHONPATH": _joined(str(project_root()), os.environ.get("PYTHONPATH", "")),
-    }
+    environment = {**os.environ, **more, "PYTHONPATH": os.pathsep.join([str(project_root()), *own_python_path()])}
+    if os.environ.get("RACKSPAN_HOME"):  # some programs of a test run in another folder
+        environment["RACKSPAN_HOME"] = str(state_home())
     with log.open("w", encoding="utf-8") as out:
         process = subprocess.Popen(
             command,
-            cwd=project_root(),
             env=environment,
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
@@ -284,10 +293,6 @@ def _rights(globals_: Mapping[str, Any]) -> tuple[list[str], str]:
     return [] if skip_reason and name != "netns" else namespaces.user_prefix(), why
 
 
-def _joined(*parts: str) -> str:
-    return os.pathsep.join(part for part in parts if part)
-
-
 class _Lines(Progress):
     """Progress as plain lines, at once."""
 
@@ -305,13 +310,17 @@ def main() -> int:
     parser.add_argument("--attempts", type=int, default=1, help="attempts after set-up failures")
     parser.add_argument("--subset", type=int, default=0, help="the subset of the tests to run, starting at 0")
     parser.add_argument("--subsets", type=int, default=1, help="the number of subsets")
-    options = parser.parse_args()
+    parser.add_argument("--folder", type=Path, default=Path(), help="the folder in which the tests run")
+    parser.add_argument("--repeat", type=int, help="as in ducktape")
+    parser.add_argument("--parameters", help="as in ducktape")
+    parser.add_argument("--globals", dest="all_globals", help="as in ducktape")
+    given = parser.parse_args()
+    os.chdir(given.folder)
     try:
-        globals_ = dict(g.split("=", 1) for g in options.globals)
-        # ducktape runs in the project's folder, and these paths are the caller's.
-        globals_ |= {key: anchored(globals_[key]) for key in globals_.keys() & {"distribution", "inventory"}}
+        globals_ = dict(g.split("=", 1) for g in given.globals)
+        options = Options(given.repeat, given.parameters, given.all_globals)
         result = run_suite(
-            options.paths, options.results, globals_, _Lines(), options.attempts, options.subset, options.subsets
+            given.paths, given.results, globals_, _Lines(), given.attempts, given.subset, given.subsets, options
         )
     except RackspanError as e:
         print(e, file=sys.stderr)

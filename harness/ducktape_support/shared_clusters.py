@@ -19,7 +19,7 @@ import psutil
 from pydantic import BaseModel
 
 from harness.backends.local import LocalHost
-from harness.cluster.lifecycle import remove
+from harness.cluster.lifecycle import remove, with_absolute_paths
 from harness.common.atomic_files import write_aside
 from harness.common.errors import Exit, RackspanError
 from harness.common.paths import locked_wait, project_root
@@ -105,6 +105,7 @@ class SharedClusters:
 
     def take(self, spec: ClusterSpec, test: str) -> SharedCluster:
         """A cluster of that spec that no other test uses now: an idle one, else a new one. Raises RackspanError."""
+        spec = with_absolute_paths(spec)  # the holder runs in another folder
         key = key_of(spec)
         with locked_wait(self.folder / "lock"):
             idle = [c for c in self.records() if c.key == key and not c.user and c.held]

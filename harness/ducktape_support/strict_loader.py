@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import importlib
+import json
 from pathlib import Path
 from typing import Any
 
+from ducktape.json_serializable import DucktapeJSONEncoder
 from ducktape.tests.loader import LoaderException, TestLoader
 
 from harness.common.wait import describe
+from harness.ducktape_support.own_packages import prefer_own_packages
 from harness.ducktape_support.suites import files_with_tests
 
 
@@ -20,7 +23,10 @@ class StrictLoader(TestLoader):  # type: ignore[misc]  # ducktape has no types
             return super()._load_test_contexts(test_discovery_symbols, base_dir)
         tests = set()
         for symbol in test_discovery_symbols:
-            selected = super()._load_test_contexts([symbol], base_dir)
+            if base_dir is None and symbol.endswith(".yaml"):  # ducktape takes only *.yml for a suite
+                selected = self._load_test_suite_files([symbol])
+            else:
+                selected = super()._load_test_contexts([symbol], base_dir)
             if not selected:
                 raise LoaderException(f"{symbol} selects no test")
             tests |= selected
@@ -32,9 +38,22 @@ class StrictLoader(TestLoader):  # type: ignore[misc]  # ducktape has no types
         return self._filter_excluded_test_contexts(super()._load_test_suite(**suite), excluded)
 
     def _find_test_files(self, path_or_glob: str) -> Any:
-        if Path(path_or_glob).is_dir():  # ducktape would skip each folder without __init__.py
-            return [str(file) for file in files_with_tests(Path(path_or_glob))]
-        return super()._find_test_files(path_or_glob)
+        # ducktape would skip each folder without __init__.py.
+        return [str(file) for file in files_with_tests(Path(path_or_glob))]
+
+    def _add_top_level_dirs_to_sys_path(self, test_files: list[str]) -> None:
+        super()._add_top_level_dirs_to_sys_path(test_files)
+        prefer_own_packages()
+
+    def discover(
+        self, directory: str, module_name: str, cls_name: str, method_name: str, injected_args: Any = None
+    ) -> Any:
+        """Selects cells by the JSON of their parameters. ducktape's comparison misses a cell with a tuple."""
+        tests = super().discover(directory, module_name, cls_name, method_name)
+        if injected_args is None:
+            return tests
+        wanted = injected_args if isinstance(injected_args, list) else [injected_args]
+        return [test for test in tests if json.loads(json.dumps(test.injected_args, cls=DucktapeJSONEncoder)) in wanted]
 
     def _import_module(self, file_path: str) -> Any:
         try:

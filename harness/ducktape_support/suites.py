@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import glob
 import os
 import re
 from collections.abc import Sequence
+from itertools import chain
 from pathlib import Path
 
 from harness.common.errors import usage_error
@@ -21,28 +23,37 @@ def path_in_project(path: str | Path) -> str:
     Raises RackspanError.
     """
     text, mark, method = str(path).partition("::")
-    file = Path(text) if Path(text).exists() else project_root() / text
-    if not file.exists():
+    file = next((place / text for place in (Path(), project_root()) if _matches(place / text)), None)
+    if file is None:
         known = sorted(p.name for p in (project_root() / "system_tests" / "suites").glob("*.yml"))
-        near = project_root() / "system_tests" / "suites" / f"{text}.yml"
-        if not near.exists():
+        file = project_root() / "system_tests" / "suites" / f"{text}.yml"
+        if not file.exists():
             raise usage_error(
                 f"system tests {text!r} not found",
                 observed="no such file or folder",
                 do=f"pass a suite ({', '.join(name.removesuffix('.yml') for name in known)}), a folder, a file or "
                 "file::Class.method",
             )
-        file = near
-    resolved = file.resolve()
-    if resolved.is_relative_to(project_root()):
-        return str(resolved.relative_to(project_root())) + mark + method
-    if not files_with_tests(resolved):
+    if file.resolve().is_relative_to(project_root()):
+        return str(file.resolve().relative_to(project_root())) + mark + method
+    if not files_with_tests(file):
         raise usage_error(
             f"no system tests in {text}",
             observed="it is not a Python file, a suite, or a folder with test_*.py or *_test.py files",
             do="name a file with ducktape tests, or its folder",
         )
-    return str(resolved) + mark + method
+    return os.path.abspath(file) + mark + method  # noqa: PTH100  # as in ducktape, a link keeps its place
+
+
+def absolute_symbol(path: str | Path) -> str:
+    """The path of a suite or test, for ducktape in any folder. Raises RackspanError."""
+    file, mark, method = path_in_project(path).partition("::")
+    return str(project_root() / file) + mark + method
+
+
+def _matches(path: Path) -> list[Path]:
+    """The path if it exists, or else the paths that match it as a pattern."""
+    return [path] if path.exists() else sorted(map(Path, glob.glob(str(path))))  # noqa: PTH207  # may be absolute
 
 
 def ducktape_symbols(path: str | Path) -> list[str]:
@@ -53,11 +64,12 @@ def ducktape_symbols(path: str | Path) -> list[str]:
 
 
 def files_with_tests(path: Path) -> list[Path]:
-    """The test files below a folder, or the path itself if it is a Python file or a suite."""
+    """The test files below a folder or matching a pattern, or the path itself if it is a Python file or a suite."""
     if path.is_file():
         return [path] if path.suffix in (".py", ".yml", ".yaml") else []
-    found: list[Path] = []
-    for folder, below, names in os.walk(path):
+    matches = _matches(path)
+    found = [file for file in matches if file.is_file() and _TEST_FILE.fullmatch(file.name)]
+    for folder, below, names in chain.from_iterable(map(os.walk, matches)):
         below[:] = [name for name in below if not name.startswith(".") and name != "site-packages"]
         found += [Path(folder, name) for name in names if _TEST_FILE.fullmatch(name)]
     return sorted(found)
@@ -71,7 +83,7 @@ def chosen_tests(suites: Sequence[str]) -> list[Path]:
         if path.suffix in (".yml", ".yaml"):
             found += _included(path, set())
         else:
-            found.append(path)
+            found += _matches(path)
     return found
 
 

@@ -135,7 +135,7 @@ class ClusterSpec(Strict):
     apiVersion: Literal["rackspan/v1"] = "rackspan/v1"
     name: Name = Field("rackspan", description="names the cluster's folder and its state")
     distribution: DistributionName = Field(
-        "rackspan", description="rackspan, stock, or the path of an unpacked distribution"
+        "rackspan", description="rackspan, stock, a custom build, or the path of an unpacked distribution"
     )
     racks: dict[str, int] = Field(
         default_factory=lambda: {"a": 2, "b": 2, "c": 2}, description='brokers per rack; also as text: "a:2,b:2,c:2"'

@@ -32,6 +32,7 @@ from harness.spec.cluster_spec import ClusterSpec, parse
 from harness.third_party_clients.registry import named
 from system_tests.lib import acks
 from system_tests.lib.new_topics import KnownTopics
+from system_tests.lib.under_test import missing_features_named, use_distribution
 
 # Function tests: small nodes that start fast.
 HEAP = {"broker": "256m", "controller": "128m"}
@@ -45,13 +46,14 @@ _attempts = count(1)  # of the one test that a process runs
 
 
 class RackTest(Test):  # type: ignore[misc]  # ducktape has no types
-    """Base of the tests. A distribution other than the default can be named in the globals of the session."""
+    """Base of the tests. The global `distribution` names the build under test, which `rackspan` then means."""
 
     sampled_s = 10.0  # seconds between two samples of all metrics of the brokers
 
     def setup(self) -> None:
         """Makes the run folder of this test inside its results folder."""
         end_with_parent(signal.SIGTERM)  # a killed session: the test tears down what it has
+        use_distribution(self.test_context.globals)
         self.attempt = next(_attempts)
         self.folder = Path(TestContext.results_dir(self.test_context, self.test_context.test_index))
         name = f"{self.test_context.cls.__name__}.{self.test_context.function.__name__}"
@@ -61,7 +63,8 @@ class RackTest(Test):  # type: ignore[misc]  # ducktape has no types
         """A small cluster of that many brokers per rack."""
         kind = distribution or self.test_context.globals.get("distribution", "rackspan")
         data = {"racks": racks, "controllers": controllers, "distribution": kind, "heap": HEAP}
-        return parse(data | more, where=self.test_context.test_name)
+        with missing_features_named():
+            return parse(data | more, where=self.test_context.test_name)
 
     @contextmanager
     def racks(self, spec: ClusterSpec, allowed: Sequence[Allowed] = (), *, shared: bool = True) -> Iterator[KafkaRacks]:
@@ -77,7 +80,7 @@ class RackTest(Test):  # type: ignore[misc]  # ducktape has no types
             versions={**self.run.manifest["versions"], **distribution.versions(spec.distribution)},
             patches=self.run.manifest["patches"] or distribution.patches,
         )
-        with self.run:
+        with self.run, missing_features_named():
             kafka = KafkaRacks(self.test_context, spec, allowed, shared=shared and self.attempt == 1)
             kafka.start()
             if Capability.DELAY in kafka.kafka.backend.capabilities:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import shutil
 import subprocess
+import zlib
 from pathlib import Path
 
 from harness.common.hard_links import link_or_copy
@@ -19,7 +20,8 @@ def unmapped() -> Path:
     """The distribution's folder; made anew when ours has changed."""
     ours = find("rackspan").home
     folder = project_root() / "build" / "unmapped"
-    home = folder / f"unmapped-{ours.name}"  # a name of its own, as class archives go by names
+    # A name of its own, as class archives go by names. Two builds in different folders can have the same name.
+    home = folder / f"unmapped-{zlib.crc32(bytes(ours)):08x}-{ours.name}"
     with locked_wait(folder / "lock"):
         jar = next((ours / "libs").glob("kafka-clients-*.jar"))
         broken = home / "libs" / jar.name

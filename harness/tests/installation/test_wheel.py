@@ -112,6 +112,12 @@ def test_a_test_of_the_user_needs_no_checkout(installed, tmp_path):
     assert done.returncode == Exit.ENVIRONMENT and "gradle git" in done.stderr, done.stderr
 
 
+def test_the_command_starts_beside_a_users_package_named_harness(installed, tmp_path):
+    (tmp_path / "harness.py").touch()
+    done = installed.run("rackspan", "--version", PYTHONPATH=str(tmp_path))
+    assert done.returncode == 0 and done.stdout.startswith("rackspan "), done.stderr
+
+
 def test_another_system_is_told_what_is_supported(monkeypatch, capsys):
     monkeypatch.setattr(sys, "platform", "darwin")
     with pytest.raises(SystemExit) as ended:

@@ -1,0 +1,11 @@
+"""Starts the installed `rackspan` command, also where PYTHONPATH has a user's own package named `harness`."""
+
+import runpy
+import sys
+from pathlib import Path
+
+
+def main() -> None:
+    """Runs the harness that was installed with this module."""
+    sys.path.insert(0, str(Path(__file__).parents[1]))
+    runpy.run_module("harness")
