@@ -137,8 +137,9 @@ def _in_standard_order(name: str, lines: Sequence[Line]) -> Iterator[Line]:
             if header and not rows:
                 break
             splits = [(_cells(line.text, each), each) for each in _SEPARATORS]
-            names, separator = max(splits, key=lambda split: len({*_COLUMNS} & {*split[0]}))
-            header, rows = None if tuple(names[-len(_COLUMNS) :]) == _COLUMNS else line, 0
+            names, separator = max(splits, key=lambda split: len({*_COLUMNS, "end.time", "threadId"} & {*split[0]}))
+            is_standard = any(names[-len(_COLUMNS) - 1 :] == [last, *_COLUMNS] for last in ("end.time", "threadId"))
+            header, rows = None if is_standard else line, 0
         elif header and (cells := dict(zip(names, _cells(line.text, separator), strict=False))).keys() >= {*_COLUMNS}:
             before = [cells.get("start.time", cells.get("time", "")), cells.get("end.time", cells.get("threadId", ""))]
             text = ", ".join([*before, *(cells[column] for column in _COLUMNS)])

@@ -37,6 +37,7 @@ class Table:
 def write(document: dict[str, Any], out: Location) -> Location:
     """Writes report.html, report.md and report.json, and returns the path of the first."""
     tables = [table for table in _tables(document) if table.rows]
+    tables.sort(key=lambda table: table.head[0] not in ("set-up", "runs"))  # medians and ratios before single runs
     html = rendered(_TEMPLATE, {}, document=document, tables=tables, bars=_bars(document["setups"]))
     numbers = json.dumps(document, indent=1, allow_nan=False) + "\n"
     own_files.write(out, {"report.json": numbers, "report.md": _markdown(document, tables), "report.html": html})

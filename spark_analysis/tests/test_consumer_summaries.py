@@ -63,6 +63,13 @@ def test_other_forms_of_a_file_change_nothing(tmp_path: Path, text: str) -> None
     assert read(tmp_path, text, "utf-16") == files.read([TOTAL])
 
 
+@pytest.mark.parametrize("order", [(1, 0, *range(2, 10)), (0, 1, -1, *range(2, 10)), tuple(range(9, -1, -1))])
+def test_intervals_are_read_with_moved_and_empty_columns(tmp_path: Path, order: tuple[int, ...]) -> None:
+    rows = [[*line.split(","), ""] for line in DETAILED.read_text().splitlines()]
+    (run,) = read(tmp_path, "".join(",".join(row[at] for at in order) + "\n" for row in rows))
+    assert (run.records, run.details["intervals"]) == (43437, "2")
+
+
 def test_the_runs_of_one_file_stay_apart(tmp_path: Path) -> None:
     text = "".join([(DATA / "plain.txt").read_text(), HEADER, ROW, ROW, *INTERVALS, *INTERVALS, HEADER])
     runs = read(tmp_path, text)
