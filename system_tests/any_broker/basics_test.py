@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Producer
 
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
@@ -48,7 +48,7 @@ class Basics(RackTest):
 
     @last_of_its_cluster
     def test_consumers_see_only_committed_transactions(self) -> None:
-        """An aborted transaction between two committed ones is skipped, and a group's offset is kept."""
+        """An aborted transaction between two committed ones is stored, and skipped with read_committed."""
         with self.racks(self.spec("a:1,b:1,c:1", settings=PATIENT)) as kafka:
             self.topics(kafka).create("orders", [[1, 2, 3]], min_insync_replicas=2)
             producer = Producer({"bootstrap.servers": kafka.bootstrap, "transactional.id": "orders", "log_level": 0})
@@ -58,7 +58,10 @@ class Basics(RackTest):
                 producer.produce("orders", value)
                 assert producer.flush(SECONDS) == 0, f"{value!r} was not sent"
                 (producer.abort_transaction if value == b"aborted" else producer.commit_transaction)(SECONDS)
-            assert [next_of_group(kafka, "orders") for _ in range(2)] == [b"first", b"last"]
+            # Each transaction is one record and one marker, which is written after the response.
+            wait_for("the last marker", lambda: self.topics(kafka).high_watermark("orders") == 6, SECONDS)
+            assert [row["offset"] for row in self.read(kafka, "orders")] == [0, 2, 4]
+            assert [row["offset"] for row in self.read(kafka, "orders", committed=True)] == [0, 4]
 
     def write(self, kafka: KafkaRacks, name: str, topic: str, count: int) -> Acks:
         """Sends records with acks=all, and requires that all are acknowledged."""
@@ -71,16 +74,3 @@ class Basics(RackTest):
         read = self.read(kafka, topic)
         expect.once_each(sent, read)
         expect.in_order(read)
-
-
-def next_of_group(kafka: KafkaRacks, topic: str) -> bytes | None:
-    """Reads the next committed record with a new consumer of the topic's group, and commits its offset."""
-    settings = {"group.id": topic, "auto.offset.reset": "earliest", "enable.auto.commit": False, "log_level": 0}
-    consumer = Consumer({"bootstrap.servers": kafka.bootstrap, "isolation.level": "read_committed", **settings})
-    try:
-        consumer.subscribe([topic])
-        record = wait_for(f"a record of {topic}", lambda: [m for m in consumer.consume(1, 1) if not m.error()], SECONDS)
-        consumer.commit(message=record[0], asynchronous=False)
-        return record[0].value()
-    finally:
-        consumer.close()

@@ -32,7 +32,7 @@ from harness.spec.cluster_spec import ClusterSpec, parse
 from harness.third_party_clients.registry import named
 from system_tests.lib import acks
 from system_tests.lib.new_topics import KnownTopics
-from system_tests.lib.under_test import missing_features_named, use_distribution
+from system_tests.lib.tested_build import missing_features_named, use_distribution
 
 # Function tests: small nodes that start fast.
 HEAP = {"broker": "256m", "controller": "128m"}

@@ -36,10 +36,10 @@ def work(tmp_path, monkeypatch, home):
     return Path.cwd()
 
 
-def write(files):
+def write(files, folder="."):
     for name, text in files.items():
-        Path(name).parent.mkdir(parents=True, exist_ok=True)
-        Path(name).write_text(text)
+        Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
+        Path(folder, name).write_text(text)
 
 
 def checking(condition, imports=""):
@@ -74,16 +74,9 @@ def test_a_users_packages_may_have_the_names_of_ours(python_path, work, tmp_path
     monkeypatch.setenv("PYTHONPATH", python_path)
     imports = "import harness\nfrom harness import cluster\nfrom system_tests.lib import own, base\n"
     child = "import subprocess, sys\nout = subprocess.getoutput(f'{sys.executable} -c \"import harness.cluster\"')"
-    write(
-        {
-            "harness/__init__.py": "NAME = 1",
-            "harness/cluster.py": "NAME = 2\nprint('own')",
-            "system_tests/__init__.py": "",
-            "system_tests/lib/own.py": "NAME = 3",
-            "system_tests/a_test.py": checking("(harness.NAME, cluster.NAME, own.NAME) == (1, 2, 3)", imports),
-            "system_tests/b_test.py": checking("out == 'own'", child),
-        }
-    )
+    write({"__init__.py": "NAME = 1", "cluster.py": "NAME = 2\nprint('own')"}, "harness")
+    write({"__init__.py": "", "lib/own.py": "NAME = 3", "b_test.py": checking("out == 'own'", child)}, "system_tests")
+    write({"a_test.py": checking("(harness.NAME, cluster.NAME, own.NAME) == (1, 2, 3)", imports)}, "system_tests")
     result = run_suite(["system_tests"], tmp_path / "results")
     assert [outcome.status for outcome in result.outcomes] == ["PASS", "PASS"], result.lines()
 
