@@ -19,6 +19,7 @@ from spark_analysis.statistics.verdict_words import (
     NO_CONTROL,
     NOT_ENOUGH,
     NOT_HERE,
+    NOT_SHOWN,
     REGRESSED,
     WITHIN_NOISE,
 )
@@ -121,7 +122,8 @@ def _of_ratio(gate: Gate, run: str, plan: dict[str, Any], row: dict[str, Any]) -
         few = f"{NOT_ENOUGH}: {row['rounds']} of the {MIN_PAIRS} rounds needed for an interval"
         return _too_few(gate, run, plan, few)
     if row["noise"] is None:
-        return GateResult(gate.name, run, f"{NO_CONTROL}, {_span(row)}{_requested(gate)}", False)
+        cause = row["verdict"] if row["verdict"].startswith(NOT_SHOWN) else NO_CONTROL
+        return GateResult(gate.name, run, f"{cause}, {_span(row)}{_requested(gate)}", False)
     # The interval that the noise could have moved: equivalence, so that more noise never passes more easily.
     low, high = row["low"] / row["noise"], row["high"] * row["noise"]
     met = (gate.at_least is None or low >= gate.at_least) and (gate.at_most is None or high <= gate.at_most)

@@ -30,11 +30,12 @@ def disturbed(path: Path, rounds: int, blocks: int, reason: str) -> dict[str, An
     return plain_counts.section(run)
 
 
-def test_a_busy_machine_gives_figures_without_a_verdict(tmp_path: Path) -> None:
+def test_a_busy_machine_gives_figures_that_are_marked_as_noisy(tmp_path: Path) -> None:
     data = disturbed(tmp_path / "run", 6, 24, BUSY)
-    assert (len(data["noisy"]), data["invalid"]) == (24, []) and {row["verdict"] for row in data["ratios"]} == {NOISY}
+    assert (len(data["noisy"]), data["invalid"]) == (24, [])
+    assert {row["verdict"] for row in data["ratios"] if row["role"] == "control"} == {NOISY}
     (sentence,) = headline([{"name": "run", "bench": data}])
-    assert " ms " in sentence and "noisy" in sentence and BUSY in bench_warnings("run", data)[0]
+    assert " ms " in sentence and "noisy" in bench_warnings("run", data)[0] and BUSY in bench_warnings("run", data)[0]
     assert "not shown" not in " ".join(words.bench_findings(data))
 
 

@@ -106,9 +106,9 @@ def test_a_missing_block_is_counted_in_each_part_that_the_mode_would_have_had() 
     assert numbers(*(s for s in steps if s[:2] != (2, "b"))) == {("b", f"rate-{r}"): (3, 1) for r in range(3)}
 
 
-def test_an_unbalanced_control_is_no_control(tmp_path: Path) -> None:
+def test_the_valid_rounds_of_an_unbalanced_control_measure_the_noise(tmp_path: Path) -> None:
     data = measured(tmp_path / "run", rounds=9, rtt_ms={"b": 2.0, "c": 2.0}, invalid=invalid("control", {1, 2, 3}))
-    assert ratio(data, "candidate")["verdict"] == "not shown: no control" == goal(data, "P1")["verdict"]
+    assert (ratio(data, "candidate")["verdict"], goal(data, "P1")["verdict"]) == ("improved", "meets the goal")
 
 
 def test_a_mode_that_saturates_the_machine_is_slower_rather_than_invalid(tmp_path: Path) -> None:

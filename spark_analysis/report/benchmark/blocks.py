@@ -10,9 +10,10 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from spark_analysis.report.benchmark.rounds import Variant
+from spark_analysis.report.benchmark.rounds import CONTROLS, Variant
 from spark_analysis.report.words import during
-from spark_analysis.statistics.selection import Selected
+from spark_analysis.statistics.selection import Selected, not_selected
+from spark_analysis.statistics.stats import MIN_PAIRS
 
 QUIET, FAULT, RAMP = "quiet", "fault", "ramp"
 # A send lag that grows by this share of its limit within a block will exceed it: the load client is saturated.
@@ -48,8 +49,8 @@ def evaluate_blocks(
 
 
 def _with_noisy(found: list[dict[str, Any]]) -> list[dict[str, Any]]:
-    """If noise has left a mode without a valid block, or fewer than half of all, lets the disturbed blocks count and
-    moves their reasons to `noisy`.
+    """If noise has left a mode without a valid block, fewer than half of all, or too few for a verdict, lets the
+    disturbed blocks count and moves their reasons to `noisy`.
     """
 
     def only_noise(block: dict[str, Any]) -> bool:
@@ -57,9 +58,28 @@ def _with_noisy(found: list[dict[str, Any]]) -> list[dict[str, Any]]:
 
     valid, noisy = [b for b in found if not b["invalid"]], list(filter(only_noise, found))
     measured = {(b["role"], b["part"] == FAULT) for b in valid}
-    if len(noisy) <= len(valid) and all((b["role"], b["part"] == FAULT) in measured for b in noisy):
-        return found
-    return [{**b, "invalid": [], "noisy": b["invalid"]} if only_noise(b) else b for b in found]
+    kept = [{**b, "invalid": [], "noisy": b["invalid"]} if only_noise(b) else b for b in found]
+    is_little = len(noisy) <= len(valid) and all((b["role"], b["part"] == FAULT) in measured for b in noisy)
+    return found if is_little and (_allow_verdict(found) or not _allow_verdict(kept)) else kept
+
+
+def _allow_verdict(found: Sequence[Mapping[str, Any]]) -> bool:
+    """True if the main comparisons and their controls have enough valid rounds, and invalid ones favour no mode."""
+    for role, other in {"candidate": "baseline", "stock": "baseline", **CONTROLS}.items():
+        ran = {name: {b["pair"] for b in found if b["role"] == name} for name in (role, other)}
+        valid = {name: valid_rounds(found, name) for name in ran}
+        lost = (Selected(name, len(ran[name]), len(ran[name] - valid[name])) for name in ran)
+        if ran[role] and (
+            len(valid[role] & valid[other]) < MIN_PAIRS or (role not in CONTROLS and not_selected(*lost))
+        ):
+            return False
+    return True
+
+
+def valid_rounds(found: Sequence[Mapping[str, Any]], role: str) -> set[int]:
+    """The rounds in which a mode has a block without an invalid part."""
+    mine = [b for b in found if b["role"] == role]
+    return {b["pair"] for b in mine} - {b["pair"] for b in mine if b["invalid"]}
 
 
 def _invalid(row: dict[str, Any], recorded: list[str] | None, spec: dict[str, Any], due: int) -> list[str]:

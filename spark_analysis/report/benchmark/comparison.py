@@ -11,7 +11,7 @@ from typing import Any
 from spark_analysis.report.benchmark.rounds import BY_ROUND, Rounds, noise_and_verdict, noise_of
 from spark_analysis.statistics import label_swap, stats
 from spark_analysis.statistics.counts import QUANTILES
-from spark_analysis.statistics.verdict_words import IMPROVED, NOT_ENOUGH, REGRESSED, WITHIN_NOISE
+from spark_analysis.statistics.verdict_words import IMPROVED, NOISY, NOT_ENOUGH, REGRESSED, WITHIN_NOISE
 
 PARTS = ("quiet", "fault")
 _SHIFT = (100, 250, 500, 750, 900, 950, 990, 995, 999, 999.9)
@@ -67,13 +67,13 @@ def compared(
                     place = {"mode": mode["label"], "role": mode["role"], "part": part, "per_thousand": q}
                     verdict = noise_and_verdict(mode["role"], found, noise_at(noise, part, q))
                     out.append({**place, **found, "primary": primary, **verdict, "p_holm": None})
-    _adjust(out)
+    _adjust(out, is_noisy=measured.off_plan == NOISY)
     return out
 
 
-def _adjust(rows: list[dict[str, Any]]) -> None:
+def _adjust(rows: list[dict[str, Any]], *, is_noisy: bool) -> None:
     """Adjusts p and verdict of secondary endpoints; the control is the noise, not an endpoint."""
-    shown = [r for r in rows if not r["not_shown"]]
+    shown = [r for r in rows if r["not_shown"] in ("", NOISY)]
     family = [r for r in shown if not r["primary"] and r["role"] != "control" and r["p"] is not None]
     adjusted = stats.holm([r["p"] for r in family])
     for row, p in zip(family, adjusted, strict=True):
@@ -82,6 +82,8 @@ def _adjust(rows: list[dict[str, Any]]) -> None:
             # With few rounds no p can be small enough for so many endpoints, whatever the difference.
             least = 2 / 2 ** row["rounds"] if row["method"] == BY_ROUND else label_swap.least_p(row["rounds"])
             row["verdict"] = NOT_ENOUGH if least * len(family) > stats.ALPHA else WITHIN_NOISE
+            if is_noisy:
+                row["verdict"] = row["not_shown"] = NOISY
 
 
 def shifts(modes: list[dict[str, Any]], measured: Rounds) -> list[dict[str, Any]]:

@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
+from spark_analysis.report.benchmark.rounds import withheld
 from spark_analysis.statistics.verdict_words import (
     ACROSS,
     BEYOND,
@@ -105,6 +106,8 @@ def evaluated(
     None without a control; ``why_not`` why this run cannot measure it.
     """
     found = found or NOT_MEASURED
+    if not goal.additive:
+        found = found | {"not_shown": withheld(found, noise)}
     observed = {k: found[k] for k in ("estimate", "low", "high", "rounds", "not_shown")}
     row = {**vars(goal), "sign": goal.sign, **observed, "noise": noise, "note": note}
     if why_not:

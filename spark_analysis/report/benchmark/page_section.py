@@ -23,6 +23,7 @@ from spark_analysis.report.benchmark.blocks import (
     swaps,
 )
 from spark_analysis.report.benchmark.comparison import compared, noises, shifts, stock_again
+from spark_analysis.report.benchmark.control import explain_unknown_noise
 from spark_analysis.report.benchmark.fault import fault
 from spark_analysis.report.benchmark.oracle import against_oracle
 from spark_analysis.report.benchmark.plan import against_plan
@@ -131,6 +132,7 @@ def section(raw: Raw) -> Section:
     data["processor_time"] = processor_time.processor_time(spec["modes"], found, measured, RAMP if ramps else QUIET)
     data["swaps"] = swaps(found, spec["modes"])
     data["goals"] = verdicts.goals(data, measured)
+    explain_unknown_noise(data, measured)
     return Section(data, tables)
 
 

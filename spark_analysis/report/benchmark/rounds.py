@@ -15,11 +15,13 @@ from spark_analysis.statistics import label_swap, stats
 from spark_analysis.statistics.counts import carried, quantile
 from spark_analysis.statistics.selection import Selected, not_selected
 from spark_analysis.statistics.success import Success, not_comparable
-from spark_analysis.statistics.verdict_words import DIFFERS, IMPROVED, NO_ANSWER, NOT_SHOWN, REGRESSED
+from spark_analysis.statistics.verdict_words import DIFFERS, IMPROVED, NO_ANSWER, NOISY, NOT_SHOWN, REGRESSED
 
 # The role of a mode and the part of its blocks.
 Variant = tuple[str, str]
 BY_ROUND, POOLED = "per round", "pooled"
+# The role of each control, and the role that it repeats.
+CONTROLS = {"control": "baseline", "stock-control": "stock"}
 
 
 @dataclass(frozen=True)
@@ -44,8 +46,11 @@ class Rounds:
         return reason or self.unbalanced(*variants)
 
     def unbalanced(self, *variants: Variant) -> str:
-        """The verdict where one of them has more invalid blocks than another; empty if they can be compared."""
-        reason = not_selected(*(self.selected[v] for v in variants if v in self.selected))
+        """The verdict where one of them has more invalid blocks than another; empty if they can be compared.
+
+        A control repeats another mode, so its invalid blocks favour neither, and its valid ones measure the noise.
+        """
+        reason = not_selected(*(self.selected[v] for v in variants if v in self.selected and v[0] not in CONTROLS))
         return f"{NOT_SHOWN}{reason}" if reason else ""
 
     @staticmethod
@@ -176,7 +181,18 @@ def ratios(values: Sequence[float | None], not_shown: str = "") -> dict[str, Any
 
 def noise_of(again: dict[str, Any] | None) -> float | None:
     """The factor by which the baseline differed from its control, from their ratio; None where that is not known."""
-    return None if again is None or again["not_shown"] else stats.noise_factor(again["low"], again["high"])
+    return stats.noise_factor(again["low"], again["high"]) if again and measures_noise(again) else None
+
+
+def measures_noise(again: Mapping[str, Any]) -> bool:
+    """True if the ratio of a control is usable. On a noisy machine, it has met the same disturbances as the others."""
+    return again["not_shown"] in ("", NOISY)
+
+
+def withheld(ratio: Mapping[str, Any], noise: float | None) -> str:
+    """The reason why a ratio gets no verdict, or "". A noisy machine is none if the effect exceeds the noise."""
+    exceeds_noise = stats.verdict(ratio["low"], ratio["high"], noise) in (IMPROVED, REGRESSED)
+    return "" if ratio["not_shown"] == NOISY and exceeds_noise else str(ratio["not_shown"])
 
 
 def noise_and_verdict(role: str, ratio: Mapping[str, Any], noise: float | None) -> dict[str, Any]:
@@ -184,8 +200,10 @@ def noise_and_verdict(role: str, ratio: Mapping[str, Any], noise: float | None) 
     neither better nor worse.
     """
     noise = 1.0 if role == "control" else noise
-    verdict = ratio["not_shown"] or stats.verdict(ratio["low"], ratio["high"], noise)
-    return {"noise": noise, "verdict": DIFFERS if role == "control" and verdict in (IMPROVED, REGRESSED) else verdict}
+    not_shown = withheld(ratio, noise)
+    verdict = not_shown or stats.verdict(ratio["low"], ratio["high"], noise)
+    verdict = DIFFERS if role == "control" and verdict in (IMPROVED, REGRESSED) else verdict
+    return {"noise": noise, "verdict": verdict, "not_shown": not_shown}
 
 
 def worst(noises: Sequence[float | None]) -> float | None:

@@ -14,7 +14,7 @@ from typing import Any
 
 from spark_analysis.report import words
 from spark_analysis.report.benchmark.goals import GOALS, PROCESSOR_TIME, evaluated, of_mode
-from spark_analysis.report.benchmark.rounds import differences, noise_of, ratios, worst
+from spark_analysis.report.benchmark.rounds import differences, measures_noise, noise_of, ratios, worst
 from spark_analysis.report.benchmark.verdicts import against_stock, has_stock_control
 from spark_analysis.statistics.verdict_words import NOT_HERE, NOT_SHOWN
 
@@ -76,7 +76,7 @@ def _noise(runs: Sequence[dict[str, Any]], of: int | str) -> float | None:
 
 
 def _over_trials(runs: Sequence[dict[str, Any]], of: int | str, control: _Control) -> float | None:
-    observed = [again["estimate"] for run in runs if (again := control(run["bench"], of)) and not again["not_shown"]]
+    observed = [again["estimate"] for run in runs if (again := control(run["bench"], of)) and measures_noise(again)]
     return noise_of(ratios(observed)) if len(observed) == len(runs) else None
 
 

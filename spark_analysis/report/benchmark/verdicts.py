@@ -11,7 +11,7 @@ from spark_analysis.report.benchmark.goals import GOALS, NOT_MEASURED, PROCESSOR
 from spark_analysis.report.benchmark.rounds import Rounds, noise_of, worst
 from spark_analysis.report.promises import EARLY, STOCK, has_set, is_early, topic_settings, waits
 from spark_analysis.statistics import stats
-from spark_analysis.statistics.verdict_words import NO_UNAFFECTED, NOT_ENOUGH
+from spark_analysis.statistics.verdict_words import BEYOND, NO_UNAFFECTED, NOT_ENOUGH
 
 QUIET, FAULT = "quiet", "fault"
 _NEAR = (1.6, 2.6)
@@ -113,14 +113,15 @@ def has_stock_control(modes: list[dict[str, Any]]) -> bool:
 
 def against_stock(of: int | str, found: dict[str, Any] | None, noise: float | None, note: str = "") -> dict[str, Any]:
     """The row of a part of P0. Nothing is shown where acks=all differs from its control by more than the floor,
-    unless Rackspan is better than stock by more than both together.
+    unless Rackspan is better or worse than stock by more than both together.
     """
     goal = GOALS["P0", of]
     margin = 1 / goal.floor if goal.at_least else goal.floor
     row = evaluated(goal, found, noise, note="; ".join(filter(None, [note, _no_regression(found, margin, noise)])))
     if noise is None or row["verdict"] == NOT_ENOUGH or row["not_shown"]:
         return row
-    if row["low"] > noise * margin if goal.at_least else row["high"] * noise * margin < 1:
+    is_far_better = row["low"] > noise * margin if goal.at_least else row["high"] * noise * margin < 1
+    if is_far_better or (row["verdict"] == BEYOND and noise > margin):
         return {**row, "note": note}
     if noise > margin:
         row["verdict"] = f"not shown: acks=all differs from itself by a factor of {noise:.2f}, more than the floor"

@@ -54,9 +54,9 @@ def _blocks(data: dict[str, Any]) -> list[str]:
     invalid, total, out = data["invalid"], len(data["blocks"]), []
     if noisy := data.get("noisy"):
         out.append(
-            f"the figures are noisy and have no verdict: they include {len(noisy)} of {total} measured periods that "
-            f"were disturbed (first reason: {noisy[0]['noisy'][0]}). Repeat the run on an idle machine, "
-            "or lower the rate."
+            f"the figures are noisy, so only effects that exceed the noise have a verdict: they include {len(noisy)} "
+            f"of {total} measured periods that were disturbed (first reason: {noisy[0]['noisy'][0]}). Repeat the run "
+            "on an idle machine, or lower the rate."
         )
     if invalid:
         first = invalid[0]["invalid"][0]
