@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import sys
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Annotated, Literal
 
@@ -137,22 +138,43 @@ def run(
             show_default="the JVM flags of quick, and all records",
         ),
     ] = None,
+    distribution: Annotated[
+        str,
+        typer.Option(
+            metavar="NAME|FOLDER",
+            help="Judge this custom build instead: run its tests and a load with faults, and compare its speed with "
+            "the build that it was made from. Exits with 1 if it fails a check or is clearly slower.",
+        ),
+    ] = "rackspan",
+    against: Annotated[
+        str | None,
+        typer.Option(
+            metavar="NAME|FOLDER",
+            help="Compare the speed of --distribution with this build.",
+            show_default="the build that it was made from",
+        ),
+    ] = None,
 ) -> None:
     """Build, run the outage tests and the latency comparisons on real clusters, and write the report."""
+    to = to or output_root() / "build" / "report"
+    folder = (results or results_folder()).resolve()
+    with_lengths = partial(Workload.changed, rounds=rounds, seconds=block, warmup=warmup)
+    if distribution != "rackspan" or against is not None:
+        from harness.cli.judge import judge_build  # as in `compare`
+
+        judge_build(distribution, against, jvm or "quick", with_lengths, to, folder)
+        return
+
     from harness.benchmark.outage import THREE_RACKS, Stretches, run_outage  # as in `compare`
     from harness.benchmark.site_loss import run_site_loss
     from harness.benchmark.stock_twin import running_pair
 
-    far, paused, one_producer = (
-        on_jvm(w.changed(rounds=rounds, seconds=block, warmup=warmup), jvm or "quick") for w in shortened()
-    )
-    to = to or output_root() / "build" / "report"
+    far, paused, one_producer = (on_jvm(with_lengths(w), jvm or "quick") for w in shortened())
     report.check_folder(to)
     progress = ConsoleProgress()
     install([*BUILD, NETWORKS], progress)
     build(progress)
     acquire_network_rights()
-    folder = (results or results_folder()).resolve()
     plan = test_stages.total(test_stages.run(plan_stages(folder), folder / "logs", progress, extra=1))
     rate = TRIAL_RATE if jvm == "quick" else OUTAGE_RATE
     # With Kafka's default timeouts, so that stock Kafka stalls for as long as it does in production.

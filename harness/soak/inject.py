@@ -28,6 +28,7 @@ from harness.soak.place import FaultPlace as FaultPlace
 from harness.soak.schedule import OUTAGES, ScheduledFault
 
 _HARMLESS = ("message.max.bytes", 2_000_000)  # a default of the cluster that no record comes near
+_AHEAD_SECONDS = 0.7  # shorter than a broker session, so that the paused followers can be elected
 
 
 def act(place: FaultPlace, fault: ScheduledFault) -> None:
@@ -60,6 +61,8 @@ def _inject(place: FaultPlace, fault: ScheduledFault) -> None:
             lose_rack(place, fault)
         case "cut_behind_pause":
             _cut_behind_pause(place, fault)
+        case "kill_ahead":
+            _kill_ahead(place, fault)
         case "degrade":
             _degrade(place, fault)
         case "roll_stop" | "roll_kill":
@@ -139,6 +142,17 @@ def _cut_behind_pause(place: FaultPlace, fault: ScheduledFault) -> None:
         with paused_out(place, fault.other):
             pause(fault.seconds)
             cut_off.enter_context(_cut(place, fault))
+        pause(fault.seconds)
+
+
+def _kill_ahead(place: FaultPlace, fault: ScheduledFault) -> None:
+    """A rack is killed with records that its paused followers lack. A leader that acknowledged them has lost them."""
+    cluster, run = place.cluster, place.run
+    others = [n.name for n in cluster.select("brokers") if n.node.rack != fault.target]
+    with contextlib.ExitStack() as killed:
+        with nodes_down(cluster, others, how="pause", events=run, name="pause followers"):
+            pause(_AHEAD_SECONDS)
+            killed.enter_context(nodes_down(cluster, f"rack:{fault.target}", events=run, name="kill rack"))
         pause(fault.seconds)
 
 

@@ -200,6 +200,8 @@ def words(fault: ScheduledFault) -> str:
         return _outage_words(fault) + tail
     if fault.what == "cut_behind_pause":
         return f"rack {fault.other} paused, power cut of rack {fault.target}{tail}"
+    if fault.what == "kill_ahead":
+        return f"rack {fault.target} killed while its followers are paused"
     if fault.what == "lose_rack":
         return f"rack {fault.target} loses every disk" + (", all nodes crash" if fault.whom == "all" else "")
     if fault.what == "lose_controller":

@@ -34,6 +34,7 @@ from harness.spec.rackspan_level import formatted_level
 from harness.spec.replica_assignment import assignment
 
 DEGRADES = "degrade.patch"  # of a distribution that knows min.insync.racks.degrade
+HEAP = {"broker": "256m", "controller": "128m"}
 
 
 def run_soak(
@@ -51,11 +52,13 @@ def run_soak(
     progress: Progress | None = None,
     file_systems: Sequence[FileSystem] = (),
     saturation: Saturation | None = None,
+    script: Sequence[Sequence[ScheduledFault]] = (),
 ) -> Soak:
     """Runs the cycles and writes soak.json and soak.md anew after each; ends early when one is not ok.
 
     The faults follow from `seed`, the number of the cycle, `kinds` and `faults_per_cycle`, so that `first` replays one,
     or carries on the soak that `out` holds. While a cycle is evaluated the next one runs already.
+    A `script` names the faults of each cycle instead.
     With `file_systems`, each node gets a real one, which needs root. Raises RackspanError.
     """
     progress = progress or Progress()
@@ -80,7 +83,7 @@ def run_soak(
         quiet, cluster.progress = cluster.progress, Progress()  # one line a step of a cycle is enough
         waiting: _Waiting | None = None
         for number in range(first, first + cycles):
-            faults = faults_of(cluster, seed, number, kinds, faults_per_cycle)
+            faults = list(script[number - 1]) if script else faults_of(cluster, seed, number, kinds, faults_per_cycle)
             progress.note(f"cycle {number} of seed {seed}: {', then '.join(map(words, faults))}")
             stuck: Cycle | None = None
             try:

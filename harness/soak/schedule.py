@@ -49,6 +49,7 @@ What = Literal[
     "disk_low",
     "restore",
     "delete_records",
+    "kill_ahead",  # never drawn; only a script has it
 ]
 Whom = Literal["node", "rack", "pair", "leader", "controller", "all", "outage", "recovery"]
 Loses = Literal["", "disk", "unflushed"]

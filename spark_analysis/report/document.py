@@ -11,20 +11,21 @@ import pyarrow as pa
 
 from spark_analysis.errors import AnalysisError
 from spark_analysis.input import schemas
-from spark_analysis.report import first_screen, outage, outage_raw, tuning, words
+from spark_analysis.report import build_verdict, first_screen, outage, outage_raw, tuning, words
 from spark_analysis.report.benchmark import conditions, page_section
 from spark_analysis.report.benchmark import raw as bench_raw
 from spark_analysis.report.benchmark.headline import headline, promises
 from spark_analysis.report.benchmark.raw import BENCH, Raw
 from spark_analysis.report.benchmark.trials import over_trials
 from spark_analysis.report.benchmark.warnings import bench_warnings
+from spark_analysis.report.checks_raw import CHECKS, ChecksRaw
 from spark_analysis.report.outage_raw import OutageRaw
 from spark_analysis.report.questions import questions
 from spark_analysis.report.scorecard import table as scorecard_table
 from spark_analysis.report.scorecard.raw import SCORECARD, ScorecardRaw
 from spark_analysis.report.section import Section
 
-AnyRaw = Raw | OutageRaw | ScorecardRaw
+AnyRaw = Raw | OutageRaw | ScorecardRaw | ChecksRaw
 _SHOWN = ("run_id", "name", "kind", "state", "failure", "seed", "spec", "versions", "patches", "host")
 # What of a run's manifest the page needs.
 MANIFEST = (*_SHOWN, "schema_version", "started_ns", "plan")
@@ -51,12 +52,13 @@ def made(skipped: list[AnalysisError], work: dict[str, Any]) -> dict[str, Any]:
 
 def assembled(parts: list[dict[str, Any]], made: Mapping[str, Any]) -> dict[str, Any]:
     """The document of the parts of runs, and of what `made` says."""
-    trials = over_trials(parts)
+    trials, judged = over_trials(parts), build_verdict.judged(parts)
     return {
         **{name: made[name] for name in ("schema_version", "made_at", "spark")},
-        "verdict": first_screen.verdict(parts, len(made["skipped"])),
+        "verdict": judged["verdict"] if judged else first_screen.verdict(parts, len(made["skipped"])),
+        **({"build": judged} if judged else {}),
         "questions": questions(parts),
-        "headline": headline(parts),
+        "headline": [] if judged else headline(parts),
         "promises": promises(parts),
         "modes": first_screen.modes(parts, trials),
         "ratios": first_screen.ratios(parts, trials),
@@ -73,6 +75,8 @@ def of_files(facts: Mapping[str, Any], tables: Mapping[str, pa.Table]) -> AnyRaw
         return bench_raw.of_files(facts, tables)
     if facts["page"] == SCORECARD:
         return ScorecardRaw(facts["manifest"], facts["events"], tables)
+    if facts["page"] == CHECKS:
+        return ChecksRaw(facts["manifest"])
     return outage_raw.of_files(facts, tables)
 
 
@@ -102,6 +106,9 @@ def part(raw: AnyRaw) -> Section:
         )
         found["findings"] += scorecard_table.findings(found[SCORECARD])
         return Section(found, {f"{SCORECARD}_{name}": table for name, table in raw.tables.items()})
+    if isinstance(raw, ChecksRaw):
+        found["findings"] = [f"{check['name']}: {check['summary']}." for check in found["spec"]["checks"]]
+        return Section(found, {})
     timed = outage.section(raw)
     found["outage"] = timed.data
     found["findings"] += words.outage_findings(timed.data)

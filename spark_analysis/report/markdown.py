@@ -19,6 +19,7 @@ def summary(document: dict[str, Any]) -> str:
     first = [question["answer"] for question in document.get("questions", [])]
     first += [f"{verdict['mark']} {verdict['text']}", *document["headline"]]
     parts = ["\n".join(f"- **{sentence}**" for sentence in first)]
+    parts += [_build(document["build"])] if "build" in document else []
     parts += ["\n".join(f"- {line}" for line in document["promises"]), _modes(document["modes"])]
     parts += [_skipped(document["skipped"])]
     for trials in document["trials"]:
@@ -34,6 +35,17 @@ def summary(document: dict[str, Any]) -> str:
             parts += [table(head, rows) for head, rows in scorecard_table.tables(run["scorecard"])]
         parts += [_provenance(run)]
     return "\n\n".join(part for part in parts if part) + "\n"
+
+
+def _build(judged: dict[str, Any]) -> str:
+    checks = [[row["name"], f"{row['mark']} {row['state']}: {row['summary']}"] for row in judged["checks"]]
+    head = ["measure", judged["build"]["label"], judged["base"]["label"], "ratio", "95 % interval", "noise", "result"]
+    speed = [
+        [row["name"], *row["values"], words.number(row["estimate"]), words.span(row), words.noise(row), row["result"]]
+        for row in judged["measures"]
+    ]
+    parts = [table(["check", "result"], checks), table(head, speed) if speed else "", judged["method"]]
+    return "\n\n".join(filter(None, parts))
 
 
 def _modes(modes: Sequence[dict[str, Any]]) -> str:

@@ -17,6 +17,7 @@ from spark_analysis.input.ingest import open_run, read_table
 from spark_analysis.report import document, outage_records
 from spark_analysis.report.benchmark import from_records
 from spark_analysis.report.benchmark.raw import BENCH
+from spark_analysis.report.checks_raw import CHECKS, ChecksRaw
 from spark_analysis.report.scorecard import raw as scorecard_raw
 from spark_analysis.statistics import histograms
 
@@ -33,7 +34,8 @@ class RunPart:
 def part_of(spark: SparkSession, folder: Folder) -> RunPart:
     """One run. Raises AnalysisError for a run without records, or whose files or times cannot be trusted."""
     is_scorecard = folder.manifest["kind"] == scorecard_raw.SCORECARD  # its failover trials have only events
-    if not folder.rows["acks"] and not folder.rows.get(histograms.TABLE) and not is_scorecard:
+    is_checks = folder.manifest["kind"] == CHECKS
+    if not (folder.rows["acks"] or folder.rows.get(histograms.TABLE) or is_scorecard or is_checks):
         raise AnalysisError(
             f"{folder.path} contains no sent records",
             observed=f"no row in acks, {len(folder.events)} events, state {folder.manifest['state']}",
@@ -48,6 +50,8 @@ def part_of(spark: SparkSession, folder: Folder) -> RunPart:
             raw = from_records.raw_of(spark, run, manifest)
         elif is_scorecard:
             raw = scorecard_raw.raw_of(manifest, run.events, read_table(spark, folder.path, histograms.TABLE).toArrow())
+        elif is_checks:
+            raw = ChecksRaw(manifest)
         else:
             raw, more = outage_records.raw_of(run, manifest)
         made = document.part(raw)

@@ -1,0 +1,62 @@
+"""`rackspan run --distribution`: checks a custom build, compares its speed with its base, and reports the verdict."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from pathlib import Path
+from typing import Literal
+
+import typer
+
+from harness.benchmark.workload import Workload
+from harness.cli import report
+from harness.cli.output import ConsoleProgress, err, out
+from harness.cli.system_packages import BUILD, install
+from harness.common.errors import Exit, usage_error
+from harness.distribution.build import build as build_all
+from harness.distribution.locate import KINDS, find
+from harness.judge.check import Build
+from harness.judge.run import judge
+from harness.judge.speed import benchmarks
+
+_EXIT_CODES = {"passed": Exit.OK, "failed": Exit.FAILED, "unknown": Exit.UNKNOWN}
+
+
+def judge_build(
+    name: str,
+    against: str | None,
+    jvm: Literal["quick", "full"],
+    with_lengths: Callable[[Workload], Workload],
+    to: Path,
+    results: Path,
+) -> None:
+    """Prints the verdict and the path of the page, and exits with the code of the verdict. Raises RackspanError."""
+    for given in {name, against or name}.difference(KINDS):
+        find(given)  # A misspelt name must not wait for the build.
+    report.check_folder(to)
+    progress = ConsoleProgress()
+    install(BUILD, progress)
+    build_all(progress)
+    build, base = _builds(name, against)
+    progress.note(f"judging {build.distribution.version} against {base.distribution.version}")
+    workloads = [with_lengths(each) for each in benchmarks(build, base, jvm)]
+    page = report.write(judge(build, base, workloads, report.runs_folder(), results, progress), to, progress)
+    reported = json.loads(page.with_name("report.json").read_text(encoding="utf-8"))
+    for line in (*reported["build"]["lines"], *reported["warnings"], reported["verdict"]["text"]):
+        err.print(line, markup=False)
+    out.print(str(page), markup=False)
+    if code := _EXIT_CODES[reported["verdict"]["state"]]:
+        raise typer.Exit(code)
+
+
+def _builds(name: str, against: str | None) -> tuple[Build, Build]:
+    build = Build.named(name)
+    base = Build.named(against or build.distribution.kind)
+    if build.home == base.home:
+        raise usage_error(
+            f"{name} would be compared with itself",
+            observed=f"both sides are {build.home}",
+            do="name a build of `rackspan build --patches`, or choose the other side with --against",
+        )
+    return (Build(build.home, build.distribution) if build.label == base.label else build), base

@@ -1,0 +1,70 @@
+"""The tests that apply to a build: those in its patches, Kafka's for the changed classes, and system tests."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from harness.common.paths import project_root
+from harness.common.progress import Progress
+from harness.ducktape_support.session import TestOutcome, failures, run_suite
+from harness.judge.check import Build, Result
+from harness.upstream_tests.patch_tests import run_patch_tests
+from harness.upstream_tests.related_tests import run_related_tests
+from harness.upstream_tests.session import NO_TIME, SuiteResult
+
+# These limits keep the whole run within 15 minutes. Classes that they leave out are named.
+_PATCH_TESTS_SECONDS, _KAFKA_TESTS_SECONDS = 150, 90
+_SUITES = {"stock": ["any_broker.yml"], "rackspan": ["any_broker.yml", "plan.yml"]}
+_NAMED_IN_SUMMARY = 3
+_NO_PATCHES = Result("skipped", "its patches are not known, because it is no custom build of this installation")
+
+
+def of_patches(build: Build, folder: Path, progress: Progress) -> Result:
+    """Runs the tests that the user's patches add or change. Raises RackspanError."""
+    if not build.distribution.custom_name:
+        return _NO_PATCHES
+    found = run_patch_tests(build.distribution, folder, progress, _PATCH_TESTS_SECONDS)
+    return Result("skipped", "the patches have no tests") if found is None else result_of(found)
+
+
+def of_kafka(build: Build, folder: Path, progress: Progress) -> Result:
+    """Runs Kafka's unit tests of the classes that the user's patches change. Raises RackspanError."""
+    if not build.distribution.custom_name:
+        return _NO_PATCHES
+    return result_of(run_related_tests(build.distribution, folder, progress, _KAFKA_TESTS_SECONDS))
+
+
+def result_of(found: SuiteResult) -> Result:
+    """A suite in which no test passed has not passed either."""
+    details = [*found.lines(), f"log: {found.log}"]
+    if not found.ok:
+        return Result("failed", f"{found.summary()} ({_first([*found.errors, *found.failed])})", details)
+    if found.passed:
+        return Result("passed", found.summary(), details)
+    is_late = any(reason.startswith(NO_TIME) for reason in found.left_out.values())
+    return Result("skipped", "no test finished within the time limit" if is_late else "no test applies", details)
+
+
+def of_system(build: Build, base: Build, folder: Path, progress: Progress) -> Result:
+    """Runs system tests on real clusters. A failure is blamed on the build only if the base passes that test."""
+
+    def run(on: Build, tests: Sequence[str], results: Path) -> Sequence[TestOutcome]:
+        return run_suite(tests, results, {"distribution": on.home}, progress, attempts=2).outcomes
+
+    suites = project_root() / "system_tests" / "suites"
+    outcomes = run(build, [str(suites / name) for name in _SUITES[build.distribution.kind]], folder / "system")
+    failed = [outcome for outcome in outcomes if outcome.status == "FAIL"]
+    passed = sum(outcome.status in ("PASS", "FLAKY") for outcome in outcomes)
+    if not failed:
+        return Result("passed" if passed else "unknown", f"{passed} passed", failures(outcomes))
+    summary = f"{passed} passed, {len(failed)} failed ({_first([outcome.test for outcome in failed])})"
+    if base.distribution.kind == build.distribution.kind:
+        on_base = run(base, [outcome.symbol for outcome in failed], folder / "system-on-base")
+        if sum(outcome.status == "FAIL" for outcome in on_base) == len(failed):
+            return Result("unknown", f"{summary}, but also on {base.label}", failures(outcomes))
+    return Result("failed", summary, failures(outcomes))
+
+
+def _first(names: Sequence[str]) -> str:
+    return ", ".join([*names[:_NAMED_IN_SUMMARY], *(["and others"] if names[_NAMED_IN_SUMMARY:] else [])])

@@ -1,0 +1,50 @@
+"""The two builds that are compared, and the result of one check."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Literal
+
+from harness.distribution.locate import Distribution, find
+
+# "unknown": the check could not decide. "skipped": it had nothing to check, or an earlier failure made it pointless.
+State = Literal["passed", "failed", "unknown", "skipped"]
+
+
+@dataclass(frozen=True)
+class Build:
+    """A distribution under the name that the user gave."""
+
+    name: str
+    distribution: Distribution
+
+    @classmethod
+    def named(cls, name: str) -> Build:
+        """Raises RackspanError if there is no such distribution."""
+        return cls(name, find(name))
+
+    @cached_property
+    def home(self) -> str:
+        """Its folder. Unlike its name, this still selects the same jars if the user rebuilds during a run."""
+        return str(self.distribution.home)
+
+    @property
+    def label(self) -> str:
+        """Its name in sentences."""
+        labels = {"rackspan": "Rackspan", "stock": "stock Kafka"}
+        return labels.get(self.name) or (self.distribution.version if "/" in self.name else self.name)
+
+    @property
+    def min_racks(self) -> int:
+        """The min.insync.racks of its topics, or 0 if it has no such setting."""
+        return 2 if self.distribution.kind == "rackspan" else 0
+
+
+@dataclass(frozen=True)
+class Result:
+    """`summary` is a clause such as "3 of 40 tests failed". `details` name tests, anomalies and logs."""
+
+    state: State
+    summary: str
+    details: list[str] = field(default_factory=list)

@@ -1,0 +1,79 @@
+"""The speed of a custom build compared with its base: one row for each measure of its benchmarks."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from spark_analysis.report import words
+from spark_analysis.statistics.verdict_words import IMPROVED, NOISY, NOT_ENOUGH, NOT_SHOWN, REGRESSED, WITHIN_NOISE
+
+BETTER, WORSE, SAME, UNKNOWN = "better", "worse", "no clear difference", "inconclusive"
+# A new JVM can be a few per cent faster or slower than another of the same build for its whole life. One control
+# samples that only once, so a smaller difference is never blamed on a patch.
+LEAST_CLEAR = 1.1
+_ROLES = ("candidate", "baseline")
+_CAUSES = {NOT_ENOUGH: "there are too few rounds for a verdict"}
+
+Row = dict[str, Any]
+
+
+def measures(data: dict[str, Any]) -> Iterator[Row]:
+    """The rows of one benchmark. A build has no verdict without the `required` ones."""
+    knee, cpu = data["knee"], data["processor_time"] or {"modes": []}
+    if knee:
+        values = _values(knee["capacity"], "per_s", lambda rate: f"{words.short(rate)} records/s")
+        yield _row("throughput", knee["ratios"].get("candidate"), values, more_is_better=True)
+    else:
+        yield _latency("median latency", data, 500)
+        if any(row["per_thousand"] == 990 for row in data["ratios"]):
+            yield _latency("p99 latency", data, 990) | {"required": False}
+        if data["end_to_end"]:
+            yield _latency("median time to a consumer", data["end_to_end"], 500)
+    ratio = next((row["ratio"] for row in cpu["modes"] if row["role"] == "candidate"), None)
+    # Seconds per million records are microseconds per record.
+    values = _values(cpu["modes"], "seconds", lambda us: f"{words.short(us)} µs")
+    yield _row(f"CPU time per record at {'full speed' if knee else 'a steady rate'}", ratio, values)
+
+
+def _latency(name: str, data: dict[str, Any], per_thousand: int) -> Row:
+    ratios, pooled = ([r for r in data[table] if r["per_thousand"] == per_thousand] for table in ("ratios", "pooled"))
+    ratio = next((row for row in ratios if row["role"] == "candidate"), None)
+    return _row(name, ratio, _values(pooled, "value_us", words.milliseconds))
+
+
+def _values(rows: list[Row], column: str, text: Callable[[float], str]) -> list[str]:
+    return [next((text(row[column]) for row in rows if row["role"] == role), "-") for role in _ROLES]
+
+
+def _row(name: str, ratio: Row | None, values: list[str], *, more_is_better: bool = False) -> Row:
+    numbers = {key: ratio[key] if ratio else None for key in ("estimate", "low", "high", "noise")}
+    result, cause = _result(ratio, more_is_better) if ratio else (UNKNOWN, "it was not measured")
+    return {"name": name, "values": values, **numbers, "result": result, "cause": cause, "required": True}
+
+
+def _result(ratio: Row, more_is_better: bool) -> tuple[str, str]:
+    verdict = ratio["verdict"]
+    is_measured = verdict in (IMPROVED, REGRESSED, WITHIN_NOISE, NOISY) and None not in (ratio["low"], ratio["noise"])
+    if not is_measured:
+        return UNKNOWN, _CAUSES.get(verdict, verdict.removeprefix(NOT_SHOWN))
+    least = max(ratio["noise"], LEAST_CLEAR)
+    if ratio["low"] > least or ratio["high"] < 1 / least:
+        return BETTER if (ratio["low"] > least) == more_is_better else WORSE, ""
+    return SAME, ""
+
+
+def change(row: Row) -> str:
+    """A clause such as "median latency is 2.5 times as high (5.00 ms against 2.00 ms)"."""
+    ratio = row["estimate"]
+    if ratio >= 2:
+        size = f"{words.short(ratio)} times as high"
+    else:
+        size = f"{abs(ratio - 1) * 100:.0f} % {'higher' if ratio > 1 else 'lower'}"
+    return "{} is {} ({} against {})".format(row["name"], size, *row["values"])
+
+
+def least_visible(row: Row) -> float:
+    """The factor by which a measure would have had to change for a clear difference."""
+    spread = (row["high"] / row["low"]) ** 0.5 if row["low"] else float("inf")
+    return float(max(row["noise"], LEAST_CLEAR) * spread)
