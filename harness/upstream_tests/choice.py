@@ -24,7 +24,8 @@ def related_tests(classes: Sequence[str], tests: PublishedTests) -> dict[str, li
         named.sort(key=lambda user: (_simple(user) != f"{simple}Test", not _simple(user).startswith(simple)))
         chosen = [test for user in named for test in (user, *tests.subclasses(user)) if tests.is_runnable(test)]
         if all(map(tests.starts_cluster, chosen)):
-            chosen += [user for user in users_of(name, tests) if not chosen or not tests.starts_cluster(user)]
+            users = users_of(name, tests)
+            chosen += [user for user in users if not tests.starts_cluster(user)] or ([] if chosen else users[:1])
         found[name] = list(dict.fromkeys(chosen))
     return found
 

@@ -129,7 +129,7 @@ def test_the_tests_of_a_class(published: PublishedTests) -> None:
         found[partition][0] == "kafka/cluster/PartitionTest" and "kafka/cluster/PartitionLockTest" in found[partition]
     )
     assert "org/apache/kafka/controller/PartitionChangeBuilderTest" not in found[partition]
-    assert found[server] and found[new] == []
+    assert len(found[server]) == 1 and found[new] == []
 
 
 JAVA = """package a;
