@@ -33,6 +33,8 @@ class Overlay:
         self._attempted: set[Source] = set()
         self._rejected: dict[Source, str] = {}
         self.edits = apply_edits(custom.custom_patches, self.tests, session.work / "tree")
+        if not custom.custom_patches and any(name.startswith(f"{custom.custom_name}/") for name in custom.patches):
+            self.edits.unusable["the tests in the patches"] = f"the folder {custom.home}.patches is missing"
         session.result.errors |= self.edits.errors
         session.result.left_out |= self.edits.unusable
         for edit in self.edits.files:

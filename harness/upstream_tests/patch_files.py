@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import codecs
+import hashlib
 import os
 import re
 import subprocess
@@ -30,7 +31,12 @@ class PatchFile:
 
     def apply(self, tree: Path, path: str) -> str:
         """Applies the changes of one file. Returns git's first error, or an empty string."""
-        done = self._git(tree, self._level, "--include=" + re.sub(r"([][*?\\])", r"\\\1", path))
+        options = ["--include=" + re.sub(r"([][*?\\])", r"\\\1", path)]
+        content = (tree / path).read_bytes() if (tree / path).is_file() else b""
+        blob = hashlib.sha1(b"blob %d\0%s" % (len(content), content), usedforsecurity=False).hexdigest()
+        if f"\nindex {blob[:7]}".encode() in self.text:
+            options.append("--unidiff-zero")  # The patch was made against this very file, so it needs no context.
+        done = self._git(tree, self._level, *options)
         error = _first_error(done).replace(
             f"patch failed: {path}:", "the published file differs from the hunk at line "
         )

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import os
 import re
+import tempfile
 from collections.abc import Collection
+from pathlib import Path
 
 from harness.common.paths import project_root
 from harness.distribution.locate import Distribution, find
@@ -128,7 +130,8 @@ class Trial:
         label = f"{self._name.rpartition('.')[2]} on {distribution.custom_name or distribution.kind}"
         label += f", {len(methods)} method(s)" if methods else ""
         with self._session.progress.step(label):
-            jvm = JvmRun(path, [self._name], self._session.work / "jvm", options=options, methods=methods)
+            folder = Path(tempfile.mkdtemp(dir=self._session.work))  # A test may leave files that cannot be deleted.
+            jvm = JvmRun(path, [self._name], folder, options=options, methods=methods)
             try:
                 found = jvm.outcomes(seconds)[self._name]
             finally:

@@ -27,6 +27,7 @@ def custom_build(
     for number, text in enumerate(patches, 1):
         (kept / f"{number}.patch").write_text(text)
     (kept / "series").write_text("".join(f"{number + 1}.patch\n" for number in range(len(patches))))
+    facts["patches"] |= {f"acme/{file.name}": "" for file in sorted(kept.glob("*.patch"))}
     (home / "rackspan.json").write_text(json.dumps(facts | {"custom": "acme-12345678"}))
     for name, text in (main or {}).items():
         (folder / name).write_text(text)

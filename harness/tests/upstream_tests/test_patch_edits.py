@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import contextlib
+import shutil
+import subprocess
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -86,6 +88,19 @@ def test_folders_of_the_repository(
     assert (edit.source, edit.is_code, edit.old) == (Source(module, path), "resources" not in folder, old.encode())
 
 
+def test_a_patch_of_git_without_context(published: PublishedTests, tmp_path: Path) -> None:
+    old = published_source("kafka-clients", UUID)
+    new = old.replace("public class UuidTest {\n", "public class UuidTest {\n    int added;\n")
+    for side, text in {"a": old, "b": new}.items():
+        (tmp_path / side / UUID).parent.mkdir(parents=True)
+        (tmp_path / side / UUID).write_text(text)
+    command = ["git", "diff", "--no-index", "--no-prefix", "--no-color", "--no-ext-diff", "-U0", "a", "b"]
+
+    (edit,) = applied(published, tmp_path, subprocess.run(command, cwd=tmp_path, capture_output=True).stdout).files
+
+    assert edit.new == new.encode()
+
+
 def test_a_moved_file_is_deleted_and_added(published: PublishedTests, tmp_path: Path) -> None:
     moved = UUID.replace("clients/", "server/")
     patch = f"diff --git a/{UUID} b/{moved}\nsimilarity index 100%\nrename from {UUID}\nrename to {moved}\n"
@@ -110,6 +125,17 @@ def test_each_file_that_cannot_be_used_is_named(tmp_path: Path) -> None:
     assert result.errors[UUID] == "1.patch does not apply: the published file differs from the hunk at line 1"
     assert result.left_out.keys() == {generator, script, deleted}
     assert all(line in result.log.read_text() for line in result.lines())
+
+
+def test_an_unpacked_archive_does_not_pass_for_a_build_without_tests(tmp_path: Path) -> None:
+    custom = custom_build(tmp_path, [diff(UUID, "a\n", "b\n")])
+    shutil.rmtree(tmp_path / "acme.patches")
+
+    result = run_patch_tests(custom, tmp_path, Progress())
+
+    assert result is not None and result.lines() == [
+        f"left out: the tests in the patches: the folder {tmp_path}/acme.patches is missing"
+    ]
 
 
 def test_patches_without_tests_have_no_result(tmp_path: Path) -> None:
