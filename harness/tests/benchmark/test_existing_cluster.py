@@ -103,6 +103,19 @@ def test_topics_are_placed_alike_and_an_existing_one_is_not_deleted(shared: Kafk
     wait_for_topics(shared, before)
 
 
+@pytest.mark.variant
+def test_the_topics_of_a_mode_are_placed_like_those_of_another_and_read_by_groups(
+    shared: KafkaCluster, tmp_path: Path
+) -> None:
+    before = topics_of(shared)
+    given = existing({"acks": "1"}, topic={"count": 3}, consumers={"groups": 2})
+    spec = read_manifest(run_existing(tmp_path, given, ExistingCluster(shared.bootstrap)))["spec"]
+    assert not [warning for warning in spec["warnings"] if "assignment" in warning]
+    assert [row["consumed_by_group"] for row in spec["consumed"]] == [[row["acked"]] * 2 for row in spec["consumed"]]
+    assert [row["acked"] > 0 for row in spec["consumed"]] == [True, True]
+    wait_for_topics(shared, before | {"__consumer_offsets"})
+
+
 @pytest.fixture(scope="class")
 def secured(tmp_path_factory: pytest.TempPathFactory) -> Iterator[KafkaCluster]:
     """One broker with SASL_SSL. The user `bench` has the documented ACLs, and `keeper` may not delete."""
