@@ -22,7 +22,9 @@ def own_python_path() -> list[str]:
 def command_line(symbol: str, options: Sequence[str]) -> str:
     """The shell command that runs a test from the current folder. A relative `symbol` starts at the project."""
     file, mark, test = symbol.partition("::")
-    words = shlex.join([_program(), "test", _short_path(project_root() / file) + mark + test, *options])
+    named = shlex.quote(_short_path(project_root() / file) + mark + test)
+    quoted = named if named.startswith("'") else f"'{named}'"  # programs that read this line expect the quotes
+    words = " ".join([shlex.quote(_program()), "test", quoted, *map(shlex.quote, options)])
     path = own_python_path()
     return f"PYTHONPATH={shlex.quote(os.pathsep.join(path))} {words}" if path else words
 
