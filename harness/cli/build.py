@@ -20,7 +20,7 @@ def build(
         Path | None,
         typer.Option(
             metavar="FOLDER",
-            help="Build a custom broker, with the patches of this folder after Rackspan's. Needs --name.",
+            help="Build a custom broker with the patches and libraries of this folder. Needs --name.",
             show_default="no extra patches",
         ),
     ] = None,
@@ -33,6 +33,14 @@ def build(
             show_default="no custom broker",
         ),
     ] = None,
+    on: Annotated[
+        str | None,
+        typer.Option(
+            metavar="BASE",
+            help="What the patches apply to: rackspan, or stock for Apache Kafka without Rackspan's patches.",
+            show_default="rackspan",
+        ),
+    ] = None,
 ) -> None:
     """Build the Rackspan and stock distributions and the load client if their sources changed, or a custom broker."""
     if (patches is None) != (name is None):
@@ -41,6 +49,12 @@ def build(
             observed=f"only {'--name' if patches is None else '--patches'} was given",
             do="run for example `rackspan build --patches my-patches --name acme`",
         )
+    if on is not None and (patches is None or on not in KINDS):
+        raise usage_error(
+            f"cannot build on {on}",
+            observed="--patches was not given" if patches is None else f"--on takes {' or '.join(KINDS)}",
+            do="run for example `rackspan build --patches my-patches --name acme --on stock`",
+        )
     if patches is not None and not patches.is_dir():
         raise usage_error(
             f"no patches in {patches}", observed="it is not a folder", do="name a folder of *.patch files"
@@ -48,7 +62,7 @@ def build(
     progress = ConsoleProgress()
     install(BUILD, progress)
     if patches is not None and name is not None:
-        out.print(str(build_custom(name, patches, progress)), markup=False)
+        out.print(str(build_custom(name, patches, progress, on or "rackspan")), markup=False)
         return
     build_all(progress)
     for kind in KINDS:

@@ -6,6 +6,7 @@ import os
 import shutil
 import sys
 from collections.abc import Sequence
+from itertools import dropwhile, takewhile
 from pathlib import Path
 
 from harness.common.errors import RackspanError, environment_error
@@ -14,6 +15,7 @@ from harness.common.progress import Progress
 from harness.common.subprocesses import run
 from harness.distribution import up_to_date
 from harness.distribution.gradle_jvm import older_java
+from harness.distribution.locate import KINDS, find
 
 TASKS = ("dist", "stockDist", "loadClient")
 
@@ -46,13 +48,19 @@ def gradle(tasks: Sequence[str], label: str, progress: Progress, base: str = "")
         if done.code:
             raise RackspanError(
                 f"gradle {' '.join(tasks)} failed",
-                observed="\n".join(done.reported[-40:]),
+                observed="\n".join(_cause(done.reported)),
                 do="fix the reported error and try again",
             )
     for line in done.reported:
-        if line.startswith("kept in "):
-            progress.note(line)
+        if line.startswith(("kept in ", "note: ")):
+            progress.note(line.removeprefix("note: "))
     return done.printed
+
+
+def _cause(lines: Sequence[str]) -> Sequence[str]:
+    """The error of the build tool without Gradle's own report of it, or else the end of the output."""
+    error = dropwhile(lambda line: not line.startswith("kpatch: "), lines)
+    return [line for line in takewhile(lambda line: not line.startswith("FAILURE: "), error) if line] or lines[-40:]
 
 
 def build(progress: Progress) -> None:
@@ -66,19 +74,25 @@ def build(progress: Progress) -> None:
     up_to_date.note(root, before)
 
 
-def build_custom(name: str, patches: Path, progress: Progress) -> Path:
-    """Builds Rackspan with the patches of a folder under another name, and returns the archive."""
-    task = ["customDist", f"-Ppatches={patches.absolute()}", f"-PbuildName={name}"]
-    return Path(gradle(task, f"build: {name}, with the patches of {patches}", progress).strip())
+def build_custom(name: str, patches: Path, progress: Progress, on: str = "rackspan") -> Path:
+    """Builds `rackspan` or `stock` with the patches of a folder under another name, and returns the archive."""
+    task = ["customDist", f"-Ppatches={patches.absolute()}", f"-PbuildName={name}", f"-Pon={on}"]
+    return Path(gradle(task, f"build: {name}, {on} with the patches of {patches}", progress).strip())
 
 
-def package(progress: Progress) -> list[Path]:
-    """Writes the bill of materials and the Debian package of the up-to-date distribution; returns both files."""
+def package(progress: Progress, distribution: str = "rackspan") -> list[Path]:
+    """Writes the bill of materials and the Debian package of a distribution; returns both files.
+
+    `rackspan` and `stock` are brought up to date first.
+    """
     root = project_root()
-    build(progress)
+    if distribution in KINDS:
+        build(progress)
     before = up_to_date.inputs(root)
-    printed = gradle(["packages"], "packages: bill of materials, Debian package", progress)
-    up_to_date.note(root, before)  # the folder of the distribution has got more files
+    task = ["packages"] if distribution == "rackspan" else ["packagesOf", f"-Pdistribution={find(distribution).home}"]
+    printed = gradle(task, "packages: bill of materials, Debian package", progress)
+    if distribution in KINDS:
+        up_to_date.note(root, before)  # the folder of the distribution has got more files
     return [Path(line) for line in printed.splitlines()]
 
 

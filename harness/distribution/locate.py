@@ -58,6 +58,11 @@ class Distribution:
         return [series.with_name(name) for name in names]
 
     @property
+    def changed_sources(self) -> list[str]:
+        """The sources that a user's patches change, add, delete or generate, as `artifact/package/File.java`."""
+        return list(self._facts.get("changed_sources", []))
+
+    @property
     def _facts(self) -> dict[str, Any]:
         file = self.home / "rackspan.json"
         return dict(json.loads(file.read_text(encoding="utf-8"))) if file.is_file() else {}

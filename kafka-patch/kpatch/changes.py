@@ -12,7 +12,7 @@ from kpatch.errors import KpatchError
 LIST = paths.HOME / "changed-classes.txt"
 _HEAD = "# Classes that are not the official ones, with the patches of their sources; written by: gradle listChanges\n"
 OWN = "own class"
-# Scala's optimiser copies bodies between classes: one may change though its source does not.
+# Compilers copy constants and bodies between classes: one may change though its source does not.
 FOLLOWS = "follows from others"
 
 
@@ -34,7 +34,7 @@ def text(up: upstream.Upstream, libs: Path) -> str:
             continue
         for entry, data in _differing(official[name].file, libs / name, up.build, wrong):
             by = [p.name.removesuffix(".patch") for p in patches if _touches(p, artifact, entry, data)]
-            own = (modules[artifact].own / (_top(entry) + ".java")).is_file()
+            own = (modules[artifact].own / (jars.top_level(entry) + ".java")).is_file()
             lines.append(f"{artifact} {entry.removesuffix('.class')}: {OWN if own else ', '.join(by) or FOLLOWS}")
     if wrong:
         raise KpatchError(
@@ -85,7 +85,3 @@ def _touches(patch: series.Patch, artifact: str, entry: str, data: bytes) -> boo
         if jars.belongs(entry, source) or (PurePosixPath(entry).parent == path.parent and path.name.encode() in data):
             return True
     return False
-
-
-def _top(entry: str) -> str:
-    return entry.removesuffix(".class").split("$", 1)[0]

@@ -13,13 +13,14 @@ from kpatch import (
     changes,
     checks,
     custom,
+    custom_build,
     debian,
     dist,
     jars,
     junit,
     maven,
     models,
-    own_files,
+    patched,
     paths,
     prefixes,
     review,
@@ -40,7 +41,7 @@ def _say(line: str) -> None:
 
 def sources(up: upstream.Upstream) -> dict[str, Path]:
     """artifact -> its verified official sources jar."""
-    return {m.artifact: upstream.official(m.artifact, "sources") for m in up.modules}
+    return upstream.source_jars(up)
 
 
 def _apply(up: upstream.Upstream, _: argparse.Namespace) -> None:
@@ -81,8 +82,9 @@ def _build(up: upstream.Upstream, args: argparse.Namespace) -> None:
         compiler.compile_tree(tree, out, up, complete=False, progress=_say)
     else:
         tree, out = args.out / "kafka-src", args.out / "kafka-classes"
-        _compile_module(up, tree, out)
-    folder = dist.assemble(up, "rackspan", args.out / ("dev" if args.work else "dist"), tree, out)
+        patched.compile_all(up, tree, out, _say)
+    contents = dist.Contents(upstream.shipped(), patched.classes(up, tree, out))
+    folder = dist.assemble(up, "rackspan", args.out / ("dev" if args.work else "dist"), contents)
     if not args.work:
         maven.publish(up, folder, tree, args.out / "maven")
         # They are of the archive before; `package` writes them anew.
@@ -94,23 +96,10 @@ def _build(up: upstream.Upstream, args: argparse.Namespace) -> None:
 
 
 def _custom(up: upstream.Upstream, args: argparse.Namespace) -> None:
-    up = custom.customized(up, args.name, args.patches, compiler.inputs())
-    out = args.out / args.name
-    folder = out / "dist" / dist.name(up, "rackspan")
-    archive = folder.with_name(f"{folder.name}.tgz")
-    if not (folder.is_dir() and archive.is_file()):
-        tree, classes = out / "kafka-src", out / "kafka-classes"
-        own_files.remove_sources(tree)
-        worktree.build(tree, up, sources(up))
-        custom.apply(tree, up, _say)
-        compiler.compile_tree(tree, classes, up, complete=True, progress=_say)
-        dist.archive(dist.assemble(up, "rackspan", folder.parent, tree, classes))
-    custom.keep_patches(custom.patch_files(args.patches), folder)
-    current = out / "current.new"
-    current.unlink(missing_ok=True)
-    current.symlink_to(folder.relative_to(out))
-    current.replace(out / "current")
-    print(archive)
+    up = custom.customized(up, args.name, args.patches, custom_build.inputs(), args.on)
+    if unused := custom.unused_files(args.patches, up):
+        _say(f"note: not read, because only *.patch and *.diff files are patches: {', '.join(unused)}")
+    print(custom_build.build(up, args.out / args.name, _say))
 
 
 def _package(up: upstream.Upstream, args: argparse.Namespace) -> None:
@@ -118,24 +107,15 @@ def _package(up: upstream.Upstream, args: argparse.Namespace) -> None:
 
     if paths.BASE:
         raise KpatchError("only the main base can be packaged", f"the base is {paths.BASE}", "Omit -Pbase")
-    folder = args.out / "dist" / dist.name(up, "rackspan")
+    folder = args.distribution or args.out / "dist" / dist.name(up, "rackspan")
     if not folder.with_name(folder.name + ".tgz").is_file():
-        raise KpatchError("nothing to package", f"{folder.name}.tgz is not in {folder.parent}", "Run: gradle dist")
+        todo = "Put its archive there, or build it again" if args.distribution else "Run: gradle dist"
+        raise KpatchError("nothing to package", f"{folder.name}.tgz is not in {folder.parent}", todo)
+    if args.distribution:
+        up = custom_build.of_distribution(up, folder)
     bill = sbom.write(up, folder, debian.release(up).time)
     print(bill)
     print(debian.build(up, folder, bill, folder.parent))
-
-
-def _compile_module(up: upstream.Upstream, tree: Path, out: Path) -> None:
-    """Patches and compiles all modules, unless the classes are there and made of the same."""
-    mark, inputs = out / "made-of", compiler.inputs()
-    if tree.is_dir() and mark.is_file() and mark.read_text() == inputs:
-        return
-    own_files.remove_sources(tree)
-    worktree.build(tree, up, sources(up))
-    _say(f"sources: {len(up.modules)} modules, {len(series.read_series(paths.PATCHES))} patch(es) applied")
-    compiler.compile_tree(tree, out, up, complete=True, progress=_say)
-    mark.write_text(inputs)
 
 
 def _dashboard(_: upstream.Upstream, __: argparse.Namespace) -> None:
@@ -150,7 +130,7 @@ def _document(up: upstream.Upstream, args: argparse.Namespace) -> None:
 
 
 def _stock(up: upstream.Upstream, args: argparse.Namespace) -> None:
-    print(dist.archive(dist.assemble(up, "stock", args.out / "dist")))
+    print(dist.archive(dist.assemble(up, "stock", args.out / "dist", dist.Contents(upstream.libraries("stock")))))
 
 
 def _changes(up: upstream.Upstream, args: argparse.Namespace) -> None:
@@ -258,12 +238,13 @@ def main(argv: list[str] | None = None) -> int:
     )
     build.add_argument("--out", type=Path, default=paths.BUILD)
     own = command("custom", _custom, "build a distribution with more patches, under another name")
-    own.add_argument("--patches", type=Path, required=True, help="folder of patches that follow Rackspan's")
+    own.add_argument("--patches", type=Path, required=True, help="folder of patches and libraries")
+    own.add_argument("--on", choices=custom.KINDS, default="rackspan", help="the distribution that they change")
     own.add_argument("--name", required=True, help="name of the build")
     own.add_argument("--out", type=Path, default=paths.BUILD / "custom")
-    command("package", _package, "write the Debian package and the bill of materials next to the archive").add_argument(
-        "--out", type=Path, default=paths.BUILD
-    )
+    package = command("package", _package, "write the Debian package and the bill of materials next to the archive")
+    package.add_argument("--out", type=Path, default=paths.BUILD)
+    package.add_argument("--distribution", type=Path, help="an unpacked build (default: the rackspan distribution)")
     command("dashboard", _dashboard, "generate the Grafana dashboard")
     command("document", _document, "add the client's Javadoc to the Maven repository").add_argument(
         "--out", type=Path, default=paths.BUILD
@@ -305,7 +286,7 @@ def main(argv: list[str] | None = None) -> int:
     args = parser.parse_args(argv)
     try:
         args.run(upstream.load(), args)
-    except KpatchError as e:
+    except (KpatchError, OSError) as e:
         print(f"kpatch: {e}", file=sys.stderr)
         return 1
     return 0

@@ -22,8 +22,12 @@ Progress = Callable[[str], None]
 _INSTALL = "Install a JDK 17: apt-get install openjdk-17-jdk-headless"
 _STRICT = ("-Xlint:all", "-Werror", "-implicit:none")
 # A compiler runs for seconds, most of which optimising its own code would take.
-_BRIEF = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+BRIEF = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 _MANY_SOURCES = 50  # From here on, scalac runs long enough to gain from the optimising compiler.
+_STEPS = (
+    "affected", "classfile", "compile", "git", "incremental", "patched", "positions", "program", "scala_signature",
+    "series", "worktree",
+)  # fmt: skip
 
 
 @dataclass(frozen=True)
@@ -53,7 +57,7 @@ def inputs() -> str:
     found = hashlib.sha256((paths.KAFKA_PATCH / "upstream.toml").read_bytes())
     for role in ("sources", "runtime", "scalac"):
         found.update("".join(f"{role} {a.file.name} {a.sha256}\n" for a in upstream.artifacts(role)).encode())
-    steps = [Path(__file__).with_name(f"{name}.py") for name in ("compile", "git", "positions", "series", "worktree")]
+    steps = [Path(__file__).with_name(f"{name}.py") for name in _STEPS]
     own = [p for folder in (paths.PATCHES, paths.OWN) for p in sorted(folder.rglob("*")) if p.is_file()]
     for file in [*steps, *own]:
         found.update(f"{file.name}\0".encode() + file.read_bytes() + b"\0")
@@ -118,7 +122,7 @@ def compile_tree(
         target.mkdir(parents=True)
         begin = time.monotonic()
         if sources or ours:
-            _compile_module(tool, module, sources, ours, target, [*ready, *official])
+            compile_module(tool, module, sources, ours, target, [*ready, *official])
             progress(f"{module.artifact}: {len(sources) + len(ours)} sources in {time.monotonic() - begin:.1f} s")
         ready.append(target)
 
@@ -130,9 +134,10 @@ def compile_strict(what: str, sources: list[Path], target: Path, path: Iterable[
     _javac(tools(), what, 17, target, path, [*_STRICT, *(f"-Xlint:-{b}" for b in but)], sources)
 
 
-def _compile_module(
+def compile_module(
     tool: Tools, module: upstream.Module, sources: list[Path], ours: list[Path], target: Path, path: Iterable[Path]
 ) -> None:
+    """Compiles sources of one module into `target`, and `ours` also under the strict rules. Raises KpatchError."""
     path = [target, *path]
     java = [p for p in [*sources, *ours] if p.suffix == ".java"]
     scala = [p for p in sources if p.suffix == ".scala"]
@@ -176,14 +181,14 @@ def _run(tool: Tools, what: str, compiler: str, options: list[object], sources: 
     arguments = [*map(str, options), *map(str, sources)]
     code, text = tool.resident(compiler, arguments) if tool.resident else _in_new_process(tool, compiler, arguments)
     if code:
-        raise KpatchError(f"{what} does not compile", text.strip()[-6000:], "Correct the sources in the work tree")
+        raise KpatchError(f"{what} does not compile", text.strip()[:6000], "Correct the sources in the work tree")
 
 
 def _in_new_process(tool: Tools, compiler: str, arguments: Sequence[str]) -> tuple[int, str]:
     if compiler == "javac":
-        command = [tool.javac, *(f"-J{flag}" for flag in _BRIEF)]
+        command = [tool.javac, *(f"-J{flag}" for flag in BRIEF)]
     else:
-        brief = _BRIEF if sum(word.endswith(".scala") for word in arguments) < _MANY_SOURCES else ()
+        brief = BRIEF if sum(word.endswith(".scala") for word in arguments) < _MANY_SOURCES else ()
         command = [tool.java, "-Xss8m", "-Xmx3g", *brief, "-cp", _join(tool.scalac), "scala.tools.nsc.Main"]
     done = subprocess.run([*command, *arguments], capture_output=True, text=True, errors="replace", check=False)
     return done.returncode, done.stderr + done.stdout

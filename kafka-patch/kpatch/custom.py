@@ -1,4 +1,4 @@
-"""A user's own broker: Rackspan with the patches of another folder, under a name and a digest of its own."""
+"""A user's patch folder: the name and digest of its build, and how its patches are ordered and applied."""
 
 from __future__ import annotations
 
@@ -6,48 +6,51 @@ import hashlib
 import os
 import re
 import shutil
+from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
-from kpatch import paths
+from kpatch import diffs, layout, libraries, paths
 from kpatch.errors import KpatchError
 from kpatch.git import git
+from kpatch.layout import Outside
+from kpatch.program import SOURCE_SUFFIXES
 from kpatch.upstream import Custom, Upstream
 
+KINDS = ("rackspan", "stock")
 _NAME = re.compile(r"[a-z][a-z0-9-]{0,31}")
-_RESERVED = ("rackspan", "stock")
-# A line that names files in a patch, and a source folder of Apache Kafka's repository in it.
-_FILE_LINE = re.compile(rb"^(?:diff --git a/|--- a/|\+\+\+ b/|(?:rename|copy) (?:from|to) ).*$", re.MULTILINE)
-_KAFKA_FOLDER = re.compile(rb"( (?:[ab]/)?)((?:connect/)?[\w-]+)/src/main/(?:java|scala)/")
-_BLOB = re.compile(rb"^index ([0-9a-f]{7,})\.\..*\n--- a/(\S+)", re.MULTILINE)
-_CHANGED_FILE = re.compile(rb"^--- [^/\s]+/(\S+).*\n\+\+\+ .*\n((?:(?!--- .*\n\+\+\+ ).*\n)*)", re.MULTILINE)
-_HUNK = re.compile(rb"^@@ -(\d+)(?:,(\d+))? .*\n((?:(?!@@ ).*\n)*)", re.MULTILINE)
-_TESTS = "*/src/test/*"
 
 
-def customized(up: Upstream, name: str, folder: Path, inputs: str) -> Upstream:
+def customized(up: Upstream, name: str, folder: Path, inputs: str, on: str = "rackspan") -> Upstream:
     """The base with a custom build. `inputs` is the digest of Rackspan's own sources. Raises KpatchError."""
-    if not _NAME.fullmatch(name) or name in _RESERVED:
+    if not _NAME.fullmatch(name) or name in KINDS:
         raise KpatchError(
             f"{name!r} cannot name a build",
-            f"a name has 1 to 32 lowercase letters, digits or dashes, starts with a letter and is not {_RESERVED}",
+            f"a name has 1 to 32 lowercase letters, digits or dashes, starts with a letter and is not {KINDS}",
             "Choose a name such as acme",
         )
-    patches = patch_files(folder)
-    digest = hashlib.sha256(inputs.encode())
+    patches, own = patch_files(folder), libraries.read(folder)
+    if not patches and not own:
+        observed = f"it has no *.patch or *.diff file, and no library in {libraries.FILE}"
+        raise KpatchError(
+            f"no patches in {folder}",
+            observed if folder.is_dir() else "it is not a folder",
+            "Name a folder with the output of git format-patch",
+        )
+    digest = hashlib.sha256(f"{inputs} {on} {own}".encode())
     templates = sorted(file for file in (paths.KAFKA_PATCH / "dist").rglob("*") if file.is_file())
     for file in [*templates, *patches]:
-        digest.update(f"{file.name}\0".encode() + hashlib.sha256(file.read_bytes()).digest())
-    return replace(up, custom=Custom(name, digest.hexdigest()[:8], patches))
+        digest.update(os.fsencode(f"{file.name}\0") + hashlib.sha256(file.read_bytes()).digest())
+    custom = Custom(name, digest.hexdigest()[:8], patches, on, own, (folder / libraries.FILE).is_file())
+    return replace(up, custom=custom)
 
 
 def patch_files(folder: Path) -> tuple[Path, ...]:
     """The patches in the order of the folder's file `series`, or else by name. Raises KpatchError."""
     found = sorted(file for pattern in ("*.patch", "*.diff") for file in folder.glob(pattern))
-    if not found:
-        observed = "it has no *.patch or *.diff file" if folder.is_dir() else "it is not a folder"
-        raise KpatchError(f"no patches in {folder}", observed, "Name a folder with the output of git format-patch")
+    if unreadable := [file.name for file in found if not file.is_file() or not os.access(file, os.R_OK)]:
+        raise KpatchError(f"cannot read {', '.join(unreadable)}", "it is not a readable file", "Correct or remove it")
     series = folder / "series"
     if not series.is_file():
         return tuple(found)
@@ -71,53 +74,130 @@ def keep_patches(patches: tuple[Path, ...], distribution: Path) -> None:
     (folder / "series").write_text("".join(f"{file.name}\n" for file in patches), encoding="utf-8")
 
 
-def apply(tree: Path, up: Upstream, progress: Callable[[str], None]) -> None:
-    """Applies the custom patches to a tree that has Rackspan's. Raises KpatchError."""
-    for file in up.custom.patches if up.custom else ():
-        text = _in_tree_layout(file.read_bytes())
-        options = ["--whitespace=nowarn", f"--exclude={_TESTS}"]
+def unused_files(folder: Path, up: Upstream) -> list[str]:
+    """The names in a patch folder that the build does not read."""
+    assert up.custom
+    used = {"series", libraries.FILE, *(file.name for file in up.custom.patches)}
+    used |= {library.licence_file.partition("/")[0] for library in up.custom.libraries}
+    return sorted(file.name for file in folder.iterdir() if file.name not in used and not file.name.startswith("."))
+
+
+def apply(tree: Path, up: Upstream, progress: Callable[[str], None]) -> dict[Path, set[str]]:
+    """Applies the custom patches to the files of a git repository. Returns the paths that each one changes.
+
+    Raises KpatchError.
+    """
+    assert up.custom
+    changed, has_effect = {}, bool(up.custom.libraries)
+    for file in up.custom.patches:
+        inside, outside = _sorted_changes(file, up)
+        _require_buildable(file, outside, up.custom)
         try:
-            listing = git(tree, "apply", "--numstat", "-z", *options, stdin=text)
-            changed = [entry.rpartition("\t")[2] for entry in listing.split("\0") if entry]
-            if changed and not (unusable := _not_compiled(changed, up)):
-                for part in re.split(rb"(?m)^(?=diff --git )", text):
-                    _apply_part(tree, part, options)
+            for change in inside:
+                _apply_change(tree, change)
         except KpatchError as e:
-            raise KpatchError(
-                f"{file.name} does not apply",
-                e.observed,
-                f"Make the patch with context lines, against {up.name} {up.version} with Rackspan's patches "
-                "(`rackspan patch apply`)",
-            ) from None
-        if not changed or unusable:
-            raise KpatchError(
-                f"{file.name} cannot be built into a broker",
-                f"it changes {', '.join(unusable) if changed else 'only tests'}",
-                f"Change only Java and Scala sources of {', '.join(module.artifact for module in up.modules)}",
-            )
-        skipped = "; its tests are not built" if b"/src/test/" in b"".join(_FILE_LINE.findall(text)) else ""
-        progress(f"{file.name}: {len(changed)} source file(s) changed{skipped}")
+            base = " with Rackspan's patches (`rackspan patch apply`)" if up.custom.on == "rackspan" else ""
+            todo = f"Make the patch with context lines, against {up.name} {up.version}{base}"
+            raise KpatchError(f"{file.name} does not apply", e.observed, todo) from None
+        changed[file] = {name for c in inside for name in (None if c.is_copy else c.old, c.new) if name}
+        has_effect |= bool(inside or outside[Outside.TEST])
+        progress(f"{file.name}: {len(changed[file])} file(s) changed")
+        if tests := outside[Outside.TEST]:
+            progress(f"note: {file.name}: test files are not part of the archive: {_base_names(tests)}")
+        if unused := outside[Outside.UNUSED] + outside[Outside.BUILD]:
+            progress(f"note: {file.name}: not applied, because the archive does not use them: {', '.join(unused)}")
+    if not has_effect:
+        raise KpatchError(
+            f"{', '.join(file.name for file in changed)} cannot be built into a broker",
+            "no source, resource or test is changed",
+            "Add a patch that changes a file below src/main",
+        )
+    return changed
 
 
-def _apply_part(tree: Path, part: bytes, options: list[str]) -> None:
-    """Applies one `diff --git` section, or a plain diff. Raises KpatchError if the place of a hunk is a guess."""
-    if not part.startswith(b"diff --git ") and not _HUNK.search(part):
-        return  # The commit message.
-    blob = _BLOB.search(part)
-    if blob and git(tree, "hash-object", "--", os.fsdecode(blob[2]), ok=False).startswith(blob[1].decode()):
-        options = [*options, "--unidiff-zero"]  # The patch was made against this very file, so its line numbers hold.
-    else:
-        for name, hunks in _CHANGED_FILE.findall(part):
-            if b"/src/test/" not in name and (file := tree / os.fsdecode(name)).is_file():
-                _require_one_place(file, hunks)
-    git(tree, "apply", "--index", *options, stdin=part)
+def _base_names(names: list[str]) -> str:
+    return ", ".join(name.rpartition("/")[2] for name in names)
 
 
-def _require_one_place(file: Path, hunks: bytes) -> None:
+def _sorted_changes(file: Path, up: Upstream) -> tuple[list[diffs.FileChange], dict[Outside, list[str]]]:
+    """The changes of the work tree with its paths, and the names of the other files."""
+    try:
+        changes = diffs.parse(file.read_bytes())
+    except KpatchError as e:
+        raise KpatchError(f"{file.name} does not apply", f"{e.what}: {e.observed}", e.todo) from None
+    inside: list[diffs.FileChange] = []
+    outside: dict[Outside, list[str]] = defaultdict(list)
+    for change in changes:
+        old, new = (layout.place(name, up) if name else None for name in (change.old, change.new))
+        if isinstance(old, Outside) and isinstance(new, str):
+            todo = "Make the patch with git's option --no-renames"
+            raise KpatchError(f"{file.name} does not apply", f"{change.new} comes from {change.old}", todo)
+        if isinstance(old, str) and isinstance(new, Outside) and not change.is_copy:
+            inside.append(diffs.FileChange(old, None))
+        if isinstance(kind := new or old, Outside):
+            outside[kind].append(change.name)
+        elif not isinstance(old, Outside) and not isinstance(new, Outside):
+            inside.append(replace(change, old=old, new=new))
+    return inside, outside
+
+
+def _require_buildable(file: Path, outside: dict[Outside, list[str]], custom: Custom) -> None:
+    if unknown := outside[Outside.UNKNOWN]:
+        raise KpatchError(
+            f"{file.name} cannot be built into a broker",
+            f"it changes {', '.join(unknown)}",
+            "Remove that from the patch. Only the sources and resources of the modules in kafka-patch/upstream.toml "
+            "are built, and the archive has its own bin/ and config/",
+        )
+    if outside[Outside.BUILD] and not custom.lists_libraries:
+        raise KpatchError(
+            f"{file.name} may change the libraries",
+            f"it changes {', '.join(outside[Outside.BUILD])}, and Kafka's Gradle build is not used",
+            f"List the libraries that it adds or updates in {file.with_name(libraries.FILE)}, "
+            "or create that file empty if there are none",
+        )
+
+
+def _apply_change(tree: Path, change: diffs.FileChange) -> None:
+    """Raises KpatchError if the change does not fit, or if the place of a hunk is a guess."""
+    if change.old and not (tree / change.old).is_file():
+        raise KpatchError("a file is missing", f"{change.old} does not exist", "")
+    if change.new and change.new != change.old:
+        if (tree / change.new).exists():
+            raise KpatchError("a file exists", f"{change.new} already exists", "")
+        (tree / change.new).parent.mkdir(parents=True, exist_ok=True)
+        (tree / change.new).write_bytes((tree / change.old).read_bytes() if change.old else b"")
+    file = tree / change.name
+    hunks = [_normalized(hunk) for hunk in change.hunks] if change.name.endswith(SOURCE_SUFFIXES) else change.hunks
+    options = ["--whitespace=nowarn"]
+    if change.old_blob and git(tree, "hash-object", "--", change.name).startswith(change.old_blob):
+        options.append("--unidiff-zero")  # The patch was made against this very file, so its line numbers hold.
+    elif change.old:
+        _require_one_place(file, hunks)
+    name = os.fsencode(change.name)
+    if change.binary and change.new:
+        header = b"diff --git a/%s b/%s\n" % (name, name)
+        if not change.old:
+            file.unlink()
+            header += b"new file mode 100644\n"
+        git(tree, "apply", stdin=header + change.binary)
+    elif hunks:
+        lines = [b"--- a/%s\t" % name, b"+++ b/%s\t" % name, *(x for h in hunks for x in (h.header, *h.lines))]
+        git(tree, "apply", *options, stdin=b"".join(line + b"\n" for line in lines))
+    if change.old and change.old != change.new and not change.is_copy:
+        (tree / change.old).unlink(missing_ok=True)
+
+
+def _normalized(hunk: diffs.Hunk) -> diffs.Hunk:
+    """Every line of a source in the tree ends with a line feed alone, even the last one."""
+    return replace(hunk, lines=tuple(line.removesuffix(b"\r") for line in hunk.lines if not line.startswith(b"\\")))
+
+
+def _require_one_place(file: Path, hunks: list[diffs.Hunk]) -> None:
     """Git puts a hunk at the match nearest to its line number, but Rackspan's patches have moved the lines."""
-    source = b"\n" + file.read_bytes()
-    for start, count, body in _HUNK.findall(hunks):
-        old = [line for line in body.split(b"\n") if line[:1] in (b" ", b"-", b"")][: int(count or 1)]
+    source = b"\n" + file.read_bytes().removesuffix(b"\n") + b"\n"
+    for hunk in hunks:
+        old = [line for line in hunk.lines if line[:1] in (b" ", b"-")]
         wanted = b"\n" + b"".join(line[1:] + b"\n" for line in old)
         if wanted != source and all(line.startswith(b"-") for line in old):
             problem = "has no context lines"
@@ -125,22 +205,5 @@ def _require_one_place(file: Path, hunks: bytes) -> None:
             problem = "fits in several places and needs more context lines"
         else:
             continue
-        observed = f"the hunk at line {int(start)} of {file.name} {problem}, unless it is made against the work tree"
+        observed = f"the hunk at line {hunk.start} of {file.name} {problem}, unless it is made against the work tree"
         raise KpatchError("a hunk has no certain place", observed, "Add context lines")
-
-
-def _in_tree_layout(patch: bytes) -> bytes:
-    """Rewrites the paths of Apache Kafka's repository, such as core/src/main/scala/, to those of the work tree."""
-
-    def artifact(folder: re.Match[bytes]) -> bytes:
-        before, name = folder.groups()
-        if name.startswith(b"connect/"):
-            return before + name.replace(b"/", b"-") + b"/"
-        return before + (b"kafka_2.13" if name == b"core" else b"kafka-" + name) + b"/"
-
-    return _FILE_LINE.sub(lambda line: _KAFKA_FOLDER.sub(artifact, line[0]), patch)
-
-
-def _not_compiled(names: list[str], up: Upstream) -> list[str]:
-    suffixes = {module.artifact: (".java", ".scala") if module.scalac else (".java",) for module in up.modules}
-    return [name for name in names if not name.endswith(suffixes.get(name.partition("/")[0], ()))]

@@ -2,6 +2,9 @@
 
 Beside what is in `kafka-patch/debian` everything is taken from the distribution's folder. Places are those of Debian's
 policy, so that /opt/kafka stays free for a stock Kafka: what is run in /usr/share, settings in /etc, the rest in /var.
+
+Every build has the same package name, and the version tells them apart. Packages of different names would share the
+folder of the records, which purging either one deletes.
 """
 
 from __future__ import annotations
@@ -13,10 +16,11 @@ import re
 import shutil
 import subprocess
 import tempfile
+import textwrap
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime
-from email.utils import parsedate_to_datetime
+from email.utils import format_datetime, parsedate_to_datetime
 from pathlib import Path
 
 from kpatch import dist, paths, upstream
@@ -56,10 +60,10 @@ class Release:
 
 
 def release(up: upstream.Upstream, changelog: Path = SOURCES / "changelog") -> Release:
-    """The release that is built. Raises KpatchError unless the changelog begins with it."""
-    wanted = f"{up.version}-{up.build}"
+    """The release that is built. Raises KpatchError unless the changelog begins with it, or it is not Rackspan's."""
+    wanted = up.package_version
     entry = _ENTRY.match(changelog.read_text())
-    if entry is None or entry["version"] != wanted:
+    if entry is None or (_is_release(up) and entry["version"] != wanted):
         raise KpatchError(
             f"the changelog of the Debian package does not begin with {wanted}",
             entry["version"] if entry else f"no entry at the top of {changelog.name}",
@@ -68,9 +72,13 @@ def release(up: upstream.Upstream, changelog: Path = SOURCES / "changelog") -> R
     return Release(wanted, entry["maintainer"], parsedate_to_datetime(entry["time"]))
 
 
+def _is_release(up: upstream.Upstream) -> bool:
+    return up.kind == "rackspan" and up.custom is None
+
+
 def name(up: upstream.Upstream) -> str:
     """File name of the package."""
-    return f"{PACKAGE}_{up.version}-{up.build}_all.deb"
+    return f"{PACKAGE}_{up.package_version}_all.deb"
 
 
 def build(up: upstream.Upstream, folder: Path, bill: Path, out: Path) -> Path:
@@ -115,7 +123,7 @@ def _files(up: upstream.Upstream, folder: Path, bill: Path, root: Path) -> None:
     documents.mkdir(parents=True)
     shutil.copyfile(SOURCES / "README.Debian", documents / "README.Debian")
     (documents / "copyright").write_text(_copyright(up, folder))
-    (documents / "changelog.Debian.gz").write_bytes(gzip.compress((SOURCES / "changelog").read_bytes(), mtime=0))
+    (documents / "changelog.Debian.gz").write_bytes(gzip.compress(_changelog(up).encode(), mtime=0))
     for source, place in (
         (f"{PACKAGE}.service", f"usr/lib/systemd/system/{PACKAGE}.service"),
         (f"{PACKAGE}.default", f"etc/default/{PACKAGE}"),
@@ -127,6 +135,17 @@ def _files(up: upstream.Upstream, folder: Path, bill: Path, root: Path) -> None:
         shutil.copyfile(SOURCES / source, root / place)
 
 
+def _changelog(up: upstream.Upstream) -> str:
+    text = (SOURCES / "changelog").read_text()
+    if _is_release(up):
+        return text
+    made = release(up)
+    change = textwrap.fill(f"{up.description}.", 78, initial_indent="  * ", subsequent_indent="    ")
+    signature = f" -- {made.maintainer}  {format_datetime(made.time)}"
+    entry = f"{PACKAGE} ({made.version}) unstable; urgency=medium\n\n{change}\n\n{signature}\n"
+    return entry if up.kind == "stock" else f"{entry}\n{text}"
+
+
 def _control(up: upstream.Upstream, made: Release, root: Path) -> None:
     everything = sorted(root.rglob("*"))
     files = [p.relative_to(root).as_posix() for p in everything if p.is_file() and not p.is_symlink()]
@@ -135,6 +154,11 @@ def _control(up: upstream.Upstream, made: Release, root: Path) -> None:
     place.mkdir()
     base = f"{up.name} {up.version}"
     control = (SOURCES / "control").read_text()
+    if up.kind == "stock":
+        control = control.partition("Description: ")[0] + "Description: {base} without the patches of Rackspan\n"
+    if not _is_release(up):
+        control += "" if up.kind == "stock" else " .\n"
+        control += textwrap.indent(textwrap.fill(f"This package has {up.description}.", 78), " ") + "\n"
     (place / "control").write_text(
         control.format(version=made.version, maintainer=made.maintainer, size=size, base=base)
     )

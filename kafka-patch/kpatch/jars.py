@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import re
 import zipfile
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from pathlib import Path
 
 # The earliest time that a zip entry can hold: entries carry no time of the build.
 _TIME = (1980, 1, 1, 0, 0, 0)
-_MANIFEST = "META-INF/MANIFEST.MF"
+MANIFEST = "META-INF/MANIFEST.MF"
 VERSION = "kafka/kafka-version.properties"  # what --version of Kafka's tools and the AppInfo metrics read
 
 
@@ -25,20 +25,31 @@ def belongs(entry: str, source: str) -> bool:
     return name == stem or name.startswith(stem + "$")
 
 
-def build_named(properties: bytes, build: int | str) -> bytes:
+def top_level(entry: str) -> str:
+    """The outermost class of a class entry, without the suffix."""
+    return entry.removesuffix(".class").split("$", 1)[0]
+
+
+def build_named(properties: bytes, build: int | str, kind: str = "rackspan") -> bytes:
     """The entry VERSION with the build behind the commit; the version, which clients send, stays that of Kafka."""
-    return re.sub(rb"(?m)^(commitId=\w+)", rb"\1-rackspan-" + str(build).encode(), properties)
+    return re.sub(rb"(?m)^(commitId=\w+)", rb"\1-" + f"{kind}-{build}".encode(), properties)
 
 
-def overlay(official: Path, target: Path, replace: dict[str, Path], build: int | str) -> None:
-    """Writes `target`: the official jar's entries with `replace` (entry -> file) over them, VERSION with the build."""
+def overlay(
+    official: Path, target: Path, replace: Mapping[str, Path | bytes | None], build: int | str, kind: str = "rackspan"
+) -> None:
+    """Writes `target`: the official jar's entries with `replace` over them, and VERSION with the build.
+
+    `replace` maps an entry to its file or its content, or to None if it is removed.
+    """
     with zipfile.ZipFile(official) as source:
         names = {n for n in source.namelist() if not n.endswith("/")} | replace.keys()
+        names -= {name for name, content in replace.items() if content is None}
 
         def data(name: str) -> bytes:
-            if name in replace:
-                return replace[name].read_bytes()
-            return build_named(source.read(name), build) if name == VERSION else source.read(name)
+            if (content := replace.get(name)) is not None:
+                return content if isinstance(content, bytes) else content.read_bytes()
+            return build_named(source.read(name), build, kind) if name == VERSION else source.read(name)
 
         _write(target, ((name, data(name)) for name in _order(names)))
 
@@ -50,12 +61,12 @@ def pack(classes: Path, target: Path) -> None:
 
 def pack_files(files: dict[str, Path], target: Path) -> None:
     """Writes a jar of files (entry -> file)."""
-    manifest = (_MANIFEST, b"Manifest-Version: 1.0\r\n\r\n")
+    manifest = (MANIFEST, b"Manifest-Version: 1.0\r\n\r\n")
     _write(target, [manifest, *((n, files[n].read_bytes()) for n in _order(files))])
 
 
 def _order(names: Iterable[str]) -> list[str]:
-    return sorted(names, key=lambda n: (n != _MANIFEST, n))
+    return sorted(names, key=lambda n: (n != MANIFEST, n))
 
 
 def _write(target: Path, entries: Iterable[tuple[str, bytes]]) -> None:

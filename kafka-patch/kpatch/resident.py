@@ -17,10 +17,10 @@ _SOURCE = paths.KAFKA_PATCH / "src/tools/java/io/rackspan/compile/ResidentCompil
 
 
 @contextmanager
-def compilers(java: str, scalac: Sequence[Path]) -> Iterator[Compile]:
+def compilers(java: str, scalac: Sequence[Path], flags: Sequence[str] = ("-XX:+UseParallelGC",)) -> Iterator[Compile]:
     """Starts the JVM with the jars of scalac, and ends it after the block."""
     path = os.pathsep.join(map(str, scalac))
-    command = [java, "-Xss8m", "-Xmx3g", "-XX:+UseParallelGC", "-cp", path, str(_SOURCE)]
+    command = [java, "-Xss8m", "-Xmx3g", *flags, "-cp", path, str(_SOURCE)]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as jvm:
         try:
             yield lambda compiler, arguments: _compile(jvm, [compiler, *arguments])

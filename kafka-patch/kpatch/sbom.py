@@ -7,9 +7,11 @@ are listed by these; it has the official jar as its ancestor, and the patches th
 from __future__ import annotations
 
 import hashlib
+import json
 import uuid
 from datetime import datetime
 from pathlib import Path
+from urllib.parse import quote
 
 from cyclonedx.model import HashAlgorithm, HashType, Property, XsUri
 from cyclonedx.model.bom import Bom, BomMetaData
@@ -17,9 +19,10 @@ from cyclonedx.model.component import Component, ComponentType, Diff, Patch, Pat
 from cyclonedx.model.license import DisjunctiveLicense
 from cyclonedx.output import make_outputter
 from cyclonedx.schema import OutputFormat, SchemaVersion
+from cyclonedx.spdx import is_supported_id
 from packageurl import PackageURL
 
-from kpatch import dist, licences, paths, series, upstream
+from kpatch import dist, libraries, paths, series, upstream
 from kpatch.errors import KpatchError
 
 VERSION = SchemaVersion.V1_6
@@ -34,12 +37,14 @@ def write(up: upstream.Upstream, folder: Path, time: datetime) -> Path:
     """
     archive = folder.with_name(folder.name + ".tgz")
     target = dist.bill(folder)
-    official = {a.file.name: a for a in upstream.shipped()}
+    own = up.custom.libraries if up.custom else ()
+    artifacts = [*upstream.libraries(up.kind), *(libraries.artifact(library, folder / "libs") for library in own)]
+    official = {a.file.name: a for a in artifacts}
     present = sorted((folder / "libs").iterdir())
     if unknown := [jar.name for jar in present if jar.name not in official]:
         raise KpatchError("jars of unknown origin", ", ".join(unknown), "Rebuild the distribution: gradle dist")
-    named = licences.table(dist.TEMPLATES / "licenses.toml")
-    patches = _patches()
+    named = dist.licence_table(own)
+    patches = _patches(up, folder)
     bom = Bom(
         metadata=BomMetaData(component=_distribution(up, archive), timestamp=time),
         components=[_jar(up, official[jar.name], jar, named, patches) for jar in present],
@@ -61,13 +66,13 @@ def _text(bom: Bom) -> str:
 
 
 def _distribution(up: upstream.Upstream, archive: Path) -> Component:
-    version = f"{up.version}-{up.build}"
+    version = up.package_version
     return Component(
         type=ComponentType.APPLICATION,
         bom_ref=f"rackspan-kafka@{version}",
         name="rackspan-kafka",
         version=version,
-        description=f"{archive.name}: {up.name} {up.version} with the patches of Rackspan",
+        description=f"{archive.name}: {up.description}",
         hashes=[_sha256(archive)],
         licenses=[DisjunctiveLicense(id=_APACHE)],
         purl=PackageURL("generic", None, "rackspan-kafka", version),
@@ -88,16 +93,15 @@ def _jar(
         return component
     before = _component(artifact, HashType(alg=HashAlgorithm.SHA_256, content=artifact.sha256), named, "official:")
     by = patches.get(artifact.name, [])
-    changed = [name.removesuffix(".patch") for name in by] + (
-        ["own classes"] if up.module(artifact.name).own.is_dir() else []
-    )
+    changed = [name.removesuffix(".patch") for name in by]
+    if up.kind == "rackspan" and (paths.OWN / artifact.name).is_dir():
+        changed.append("own classes")
+    places = (quote(name) if "/" in name else f"kafka-patch/patches/{name}" for name in by)
+    build = "Rackspan" if up.kind == "rackspan" else "the custom build"
     component.pedigree = Pedigree(
         ancestors=[before],
-        patches=[
-            Patch(type=PatchClassification.UNOFFICIAL, diff=Diff(url=XsUri(f"kafka-patch/patches/{name}")))
-            for name in by
-        ],
-        notes=f"changed in Rackspan {up.version}-{up.build}: {', '.join(changed)}",
+        patches=[Patch(type=PatchClassification.UNOFFICIAL, diff=Diff(url=XsUri(place))) for place in places],
+        notes=f"changed in {build} {up.package_version}: {', '.join(changed) or 'follows from changes in other jars'}",
     )
     return component
 
@@ -115,18 +119,21 @@ def _component(
         name=artifact.name,
         version=artifact.version,
         hashes=[digest],
-        licenses=[DisjunctiveLicense(id=licence)],
+        licenses=[DisjunctiveLicense(id=licence) if is_supported_id(licence) else DisjunctiveLicense(name=licence)],
         copyright=notice or None,
         purl=purl,
     )
 
 
-def _patches() -> dict[str, list[str]]:
-    """artifact -> the patches that touch its sources, in their order."""
+def _patches(up: upstream.Upstream, folder: Path) -> dict[str, list[str]]:
+    """artifact -> the patches that touch its sources, in their order. Those of a user are named `BUILD/FILE`."""
     found: dict[str, list[str]] = {}
-    for patch in series.parsed(paths.PATCHES):
+    for patch in series.parsed(paths.PATCHES) if up.kind == "rackspan" else ():
         for artifact in dict.fromkeys(file.path.split("/", 1)[0] for file in patch.files):
             found.setdefault(artifact, []).append(patch.name)
+    if up.custom:
+        for artifact, names in json.loads((folder / "rackspan.json").read_bytes()).get("patches_by_module", {}).items():
+            found.setdefault(artifact, []).extend(names)
     return found
 
 

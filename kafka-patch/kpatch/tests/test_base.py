@@ -33,7 +33,10 @@ def test_a_base_changes_versions_and_places_only(base: Path) -> None:
     assert reported.stdout.splitlines() == [str(p) for p in expected], reported.stderr
     product, other = upstream.load(), upstream.load(base=base / "upstream.toml")
     assert other.version == base.name != product.version
-    assert other.modules == tuple(m for m in product.modules if m.artifact not in ("connect-mirror", "kafka-shell"))
+    runtime = [
+        line.split()[1] for line in (base / "artifacts.lock").read_text().splitlines() if "runtime" in line.split()[2]
+    ]
+    assert other.modules == tuple(m for m in product.modules if f"org.apache.kafka:{m.artifact}:{base.name}" in runtime)
 
 
 @pytest.mark.parametrize("base", BASES, ids=lambda p: p.name)

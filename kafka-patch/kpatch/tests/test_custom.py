@@ -13,7 +13,11 @@ from kpatch.errors import KpatchError
 from kpatch.git import git
 from kpatch.upstream import Module, Upstream
 
-MODULES = (Module("kafka-clients", 11, frozenset(), ()), Module("kafka_2.13", 17, frozenset(), ("-opt:local",)))
+MODULES = (
+    Module("kafka-clients", 11, frozenset(), (), "clients"),
+    Module("kafka_2.13", 17, frozenset(), ("-opt:local",), "core"),
+)
+A = "clients/src/main/java/p/A.java"
 UP = Upstream("Base", "1", "2", 7, MODULES)
 
 
@@ -38,12 +42,12 @@ def tree(tmp_path):
 
 @pytest.fixture
 def build(tmp_path):
-    def make(files, name="acme", inputs="sources"):
+    def make(files, name="acme", inputs="sources", on="rackspan"):
         folder = tmp_path / "my patches"
         folder.mkdir(exist_ok=True)
         for file, text in files.items():
-            (folder / file).write_text(text)
-        return custom.customized(UP, name, folder, inputs)
+            (folder / file).write_bytes(text if isinstance(text, bytes) else text.encode())
+        return custom.customized(UP, name, folder, inputs, on)
 
     return make
 
@@ -54,6 +58,19 @@ def test_the_name_and_a_digest_of_all_sources_identify_a_build(build):
     assert jars.build_named(b"commitId=abc\n", first.label) == f"commitId=abc-rackspan-{first.label}\n".encode()
     assert build({}).label == first.label
     assert len({first.label, build({}, inputs="newer").label, build({"a.patch": "y"}).label}) == 3
+
+
+def test_a_build_on_stock_says_so_in_its_names(build):
+    up = build({"a.patch": "x"}, "my-fix", on="stock")
+    digest = up.custom.digest
+    assert digest != build({}, "my-fix").custom.digest
+    assert dist.name(up, up.kind) == f"stock-kafka_2.13-1-my-fix-{digest}"
+    assert up.package_version == f"1-0+stock.my.fix.{digest}"
+
+
+def test_libraries_alone_make_a_build_and_count_in_its_digest(build):
+    text = '[[library]]\ncoordinates = "g:n:1"\nsha256 = "{}"\n'
+    assert len({build({"libraries.toml": text.format(digit * 64)}).label for digit in "01"}) == 2
 
 
 @pytest.mark.parametrize("name", ["", "Acme", "../x", "a b", "stock", "rackspan", "a" * 33])
@@ -89,16 +106,90 @@ def test_a_patch_for_the_repository_of_apache_kafka_applies(build, tree):
     said: list[str] = []
     custom.apply(tree, build({"a.patch": text + change("core/src/test/scala/p/BTest.scala")}), said.append)
     assert compiler.touched(tree) == {"kafka_2.13/p/B.scala", "kafka-clients/p/New.java"}
-    assert said == ["a.patch: 2 source file(s) changed; its tests are not built"]
+    assert said == ["a.patch: 2 file(s) changed", "note: a.patch: test files are not part of the archive: BTest.scala"]
+
+
+def test_files_that_the_archive_does_not_use_are_named(build, tree):
+    unused = ["docs/ops.html", "checkstyle/suppressions.xml", "core/src/main/scala/p/package.html"]
+    said: list[str] = []
+    up = build({"a.patch": change(A) + "".join(map(change, unused)), "b.txt": ""})
+    custom.apply(tree, up, said.append)
+    assert said[1].endswith(", ".join(unused)) and compiler.touched(tree) == {"kafka-clients/p/A.java"}
+    assert custom.unused_files(up.custom.patches[0].parent, up) == ["b.txt"]
+
+
+def test_a_change_of_kafkas_gradle_build_needs_a_list_of_libraries(build, tree):
+    with pytest.raises(KpatchError, match=r"may change the libraries.*libraries\.toml"):
+        custom.apply(tree, build({"a.patch": change(A) + change("gradle/dependencies.gradle")}), print)
+    custom.apply(tree, build({"libraries.toml": ""}), print)
+    assert compiler.touched(tree) == {"kafka-clients/p/A.java"}
+
+
+MAIL = "From 1 Mon Sep 17 00:00:00 2001\nSubject: x\n\n--- a note\n---\n A.java | 2 +-\n\n{}-- \n2.39.5\n\n"
+HUNK = change(A).partition("@@")[2]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        change(A).replace("\n", "\r\n"),
+        change(A).encode("utf-16"),
+        change(A).removesuffix("\n"),
+        change(A) + "\\ No newline at end of file\n",
+        change(A).replace(" a/", " ").replace(" b/", " "),
+        MAIL.format(change(A, new="half")) + MAIL.format(change(A, old="half")),
+        f"diff -ru old/{A} new/{A}\n--- old/{A}\t2027-01-01 10:00:00\n+++ new/{A}\t2027-01-01 10:00:01\n@@{HUNK}",
+        f"--- {A}.orig\n+++ {A}\n@@{HUNK}",
+        f"diff --git a/old/{A} b/newer/{A}\n--- a/old/{A}\n+++ b/newer/{A}\n@@{HUNK}",
+    ],
+    ids=["crlf", "utf-16", "cut", "no newline", "no prefix", "mailbox", "two folders", "orig", "no index"],
+)
+def test_the_usual_forms_of_a_patch_apply(build, tree, text):
+    custom.apply(tree, build({"a.patch": text}), print)
+    assert (tree / "kafka-clients/p/A.java").read_bytes() == b"{\ntwo\n}\n"
+
+
+def test_git_can_rename_delete_and_add_files(build, tree):
+    resource = tree / "kafka-clients/META-INF/ä b.bin"
+    resource.parent.mkdir()
+    resource.write_bytes(bytes(range(256)))
+    git(tree, "rm", "kafka_2.13/p/B.scala")
+    (tree / "kafka_2.13/p").mkdir(parents=True)
+    git(tree, "mv", "kafka-clients/p/A.java", "kafka_2.13/p/A.java")
+    (tree / "kafka_2.13/p/A.java").write_text("{\none\n}\n;\n")
+    git(tree, "add", "-A")
+    wanted, text = git(tree, "write-tree"), git(tree, "diff", "--cached", "--binary", "-M")
+    assert "rename from" in text
+    git(tree, "reset", "--hard")
+    custom.apply(tree, build({"a.patch": text}), print)
+    git(tree, "add", "-A")
+    assert git(tree, "write-tree") == wanted
+
+
+@pytest.mark.parametrize(
+    ("text", "error"),
+    [
+        ("<html>404</html>", "it is not a patch"),
+        (change(A) + "+lost\n", "another number of lines"),
+        (change(A).removesuffix(" }\n"), "another number of lines"),
+        (change(A) + "Only in new/clients: New.java\n", "Only in new/clients"),
+        (change(A.replace("A.java", "Gone.java")), "Gone.java does not exist"),
+        (addition(A), "A.java already exists"),
+    ],
+)
+def test_no_part_of_a_patch_is_lost_silently(build, tree, text, error):
+    with pytest.raises(KpatchError, match=rf"a\.patch does not apply.*{error}"):
+        custom.apply(tree, build({"a.patch": text}), print)
 
 
 @pytest.mark.parametrize(
     "path",
     [
-        "streams/src/main/java/p/New.java",
-        "clients/src/main/resources/common/message/New.json",
+        "generator/src/main/java/p/New.java",
+        "bin/kafka-new.sh",
+        "clients/src/main/java/../../../../../New.java",
         "kafka-clients/p/New.scala",
-        "core/src/test/scala/p/NewTest.scala",
+        "docs/only.html",
     ],
 )
 def test_a_change_that_would_not_reach_the_jars_is_rejected(build, tree, path):
@@ -107,9 +198,20 @@ def test_a_change_that_would_not_reach_the_jars_is_rejected(build, tree, path):
     assert compiler.touched(tree) == set()
 
 
+FOLDERS = {
+    "kafka_2.13": "core",
+    "kafka-storage-api": "storage/api",
+    "kafka-tools-api": "tools/tools-api",
+    "kafka-group-coordinator-api": "group-coordinator/group-coordinator-api",
+    "kafka-streams-examples": "streams/examples",
+    "kafka-streams-test-utils": "streams/test-utils",
+    "kafka-streams-scala_2.13": "streams/streams-scala",
+}
+
+
 @pytest.mark.parametrize("module", [module.artifact for module in upstream.load().modules])
 def test_every_listed_module_is_found_by_its_folder_in_the_repository(build, tree, module):
-    folder = {"kafka_2.13": "core", "connect-mirror": "connect/mirror"}.get(module, module.removeprefix("kafka-"))
+    folder = FOLDERS.get(module, module.removeprefix("kafka-").replace("connect-", "connect/"))
     up = build({"a.patch": addition(f"{folder}/src/main/java/p/New.java")})
     custom.apply(tree, replace(up, modules=upstream.load().modules), print)
     assert compiler.touched(tree) == {f"{module}/p/New.java"}

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from kpatch import cli, compile, paths, series, upstream, worktree
+from kpatch import compile, patched, paths, series, upstream, worktree
 from kpatch.errors import KpatchError
 
 
@@ -21,14 +21,16 @@ def test_classes_are_made_anew_only_if_something_changed(tmp_path: Path, monkeyp
 
     monkeypatch.setattr(compile, "inputs", lambda: next(reported))
     monkeypatch.setattr(compile, "compile_tree", compile_tree)
+    monkeypatch.setattr(compile, "touched", lambda tree: set())
+    monkeypatch.setattr(patched, "_followers", lambda *arguments: {})
     monkeypatch.setattr(worktree, "build", build)
     monkeypatch.setattr(series, "read_series", lambda folder: [])
     up = upstream.Upstream("Kafka", "1", "2.13", 1, ())
     for expected in (1, 1, 2):
-        cli._compile_module(up, tmp_path / "src", tmp_path / "classes")
+        patched.compile_all(up, tmp_path / "src", tmp_path / "classes", print)
         assert len(made) == expected
     (tmp_path / "src").rmdir()
-    cli._compile_module(up, tmp_path / "src", tmp_path / "classes")
+    patched.compile_all(up, tmp_path / "src", tmp_path / "classes", print)
     assert len(made) == 3, "the sources are gone, which the assembly needs"
 
 
