@@ -17,7 +17,6 @@ _TEST_PATH = re.compile(
     r"/(?:(?P<root>java|scala|resources)/)?(?P<path>.+)"
 )
 _OTHER_TESTS = re.compile(r"(?:tests|jmh-benchmarks|test-common|connect/test-plugins|streams/upgrade-system-[\w-]+)/.*")
-_MAIN_PATH = re.compile(r"(?:.*/src/main/(?:[\w.-]+/(?=java/))?(?:java|scala)|[^/]+)/(.+)\.(?:java|scala)")
 # The folders of Kafka's repository whose artifact has another name than the folder, with or without "kafka-".
 _ARTIFACTS = {
     "core": "kafka_2.13",
@@ -48,14 +47,6 @@ class Edits:
 
     def __bool__(self) -> bool:
         return bool(self.files or self.errors or self.unusable)
-
-
-def changed_classes(patches: Sequence[Path]) -> list[str]:
-    """The internal names of the classes whose main sources the patches change."""
-    paths = [path for file in patches for path in PatchFile(file, lambda path: False).paths]
-    return sorted(
-        {found[1] for path in paths if not _TEST_PATH.fullmatch(path) and (found := _MAIN_PATH.fullmatch(path))}
-    )
 
 
 def apply_edits(patches: Sequence[Path], published: PublishedTests, tree: Path) -> Edits:

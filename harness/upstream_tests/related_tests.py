@@ -10,7 +10,6 @@ from harness.common.progress import Progress
 from harness.distribution.locate import Distribution
 from harness.upstream_tests.choice import related_tests
 from harness.upstream_tests.classes import selection
-from harness.upstream_tests.edits import changed_classes
 from harness.upstream_tests.overlay import Overlay, open_overlay
 from harness.upstream_tests.session import NO_TIME, OutOfTimeError, SuiteResult, open_session
 from harness.upstream_tests.trial import Trial
@@ -53,7 +52,8 @@ def related_classes(overlay: Overlay) -> list[str]:
     Changed classes without tests, and tests that cannot run here, are entered in the session's result.
     """
     left_out, listed = overlay.session.result.left_out, selection(level=0)
-    found = related_tests(changed_classes(overlay.custom.custom_patches), overlay.tests)
+    changed = [path.partition("/")[2].rpartition(".")[0] for path in overlay.custom.changed_sources]
+    found = related_tests(changed, overlay.tests)
     left_out |= {
         name.replace("/", "."): "none of Kafka's tests names this class" for name, tests in found.items() if not tests
     }

@@ -16,7 +16,7 @@ from harness.upstream_tests.classes import artifacts
 def custom_build(
     folder: Path, patches: Sequence[str], main: Mapping[str, str] | None = None, kind: str = "rackspan"
 ) -> Distribution:
-    """`main` maps file names to Java sources, whose classes replace those of the distribution."""
+    """`main` maps paths of the work tree to Java sources, whose classes replace those of the distribution."""
     base, home, classes = find(kind).home, folder / "acme", folder / "main-classes"
     (home / "libs").mkdir(parents=True)
     for name in ("bin", "config"):
@@ -28,8 +28,10 @@ def custom_build(
         (kept / f"{number}.patch").write_text(text)
     (kept / "series").write_text("".join(f"{number + 1}.patch\n" for number in range(len(patches))))
     facts["patches"] |= {f"acme/{file.name}": "" for file in sorted(kept.glob("*.patch"))}
+    facts["changed_sources"] = sorted(main or ())
     (home / "rackspan.json").write_text(json.dumps(facts | {"custom": "acme-12345678"}))
     for name, text in (main or {}).items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(text)
     if main:
         subprocess.run(["javac", "-proc:none", "-cp", f"{base}/libs/*", "-d", classes, *main], cwd=folder, check=True)

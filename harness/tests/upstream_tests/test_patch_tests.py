@@ -31,7 +31,7 @@ def with_change(folder: Path, file: str, old: str, new: str, tests: str = "", ki
     """A build with one change to a class of the client."""
     source = published_source("kafka-clients", f"{MAIN}/{file}").replace(old, new)
     patch = edited("kafka-clients", f"{MAIN}/{file}", old, new) + tests
-    return custom_build(folder, [patch], {Path(file).name: source}, kind)
+    return custom_build(folder, [patch], {f"kafka-clients/org/apache/kafka/common/{file}": source}, kind)
 
 
 NEW_JAVA = """package acme;
