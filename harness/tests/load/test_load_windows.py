@@ -13,6 +13,7 @@ import numpy as np
 import pytest
 from confluent_kafka import Producer
 
+from harness.admin.topics import Topics
 from harness.common.wait import wait_for
 from harness.load.command import Produce
 from harness.load.records import read_acks, read_due, read_histograms, read_polls, with_topics
@@ -72,7 +73,8 @@ def test_each_group_reads_each_record_of_each_topic_once(broker: Broker, tmp_pat
 
 def test_keys_in_turn_repeat_their_partitions(broker: Broker, tmp_path: Path) -> None:
     options = {"rate": 100, "duration": 1, "spread": "sticky", "keys": "round-robin", "key_count": 10}
-    partitions = column(produce(broker, tmp_path, broker.topic("in-turn", 4), **options)[1], "partition").tolist()
+    Topics(broker.bootstrap).wait_served(broker.topic("in-turn", 4), 4, 60)
+    partitions = column(produce(broker, tmp_path, "in-turn", **options)[1], "partition").tolist()
     assert partitions == partitions[:10] * 10 and len(set(partitions)) > 1
 
 
