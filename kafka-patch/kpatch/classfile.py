@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from itertools import islice
 
@@ -48,7 +48,7 @@ class Body:
 
     instructions: tuple[object, ...]
     handlers: tuple[object, ...]
-    uses: frozenset[tuple[str, str]]
+    uses: frozenset[tuple[str, str]] = field(compare=False)
 
 
 class ClassFile:
@@ -232,6 +232,8 @@ class ClassFile:
             return content[0], self._constant(_u2(content, 1), uses)
         if tag in _MEMBERS:
             uses.add(self._member(at))
+            if self._member(at)[1].startswith("lambda$"):
+                return "lambda"  # Each version of javac numbers these private methods differently.
         indexes = [index for (index,) in _rows(">H", content)]
         if tag in _DYNAMIC:
             indexes = [*self._bootstraps[indexes[0]], indexes[1]]

@@ -79,7 +79,7 @@ def _show(up: upstream.Upstream, args: argparse.Namespace) -> None:
 def _build(up: upstream.Upstream, args: argparse.Namespace) -> None:
     if args.work:
         tree, out = paths.WORK, paths.BUILD / "dev-classes"
-        compiler.compile_tree(tree, out, up, complete=False, progress=_say)
+        compiler.compile_tree(tree, out, up, complete=(), progress=_say)
     else:
         tree, out = args.out / "kafka-src", args.out / "kafka-classes"
         patched.compile_all(up, tree, out, _say)

@@ -1,4 +1,4 @@
-"""Compiles the patched modules: all sources for a distribution, only touched ones while developing."""
+"""Runs javac and scalac on the sources of Kafka's modules, with the options that upstream uses."""
 
 from __future__ import annotations
 
@@ -96,16 +96,16 @@ def compile_tree(
     out: Path,
     up: upstream.Upstream,
     *,
-    complete: bool,
+    complete: Collection[str],
     progress: Progress,
     own: Collection[Path] | None = None,
     resident: Compile | None = None,
 ) -> None:
     """Compiles a source tree into `out/<artifact>/`.
 
-    `complete`: every source of every module; else only files that differ from the base (and our own classes), against
-    the official classes. `own`: files of our own classes, all of them if None. Fails on the first compiler error with
-    the compiler's own text.
+    `complete`: the modules of which every source is compiled. Of the others, only files that differ from the base (and
+    our own classes) are, against the official classes. `own`: files of our own classes, all of them if None. Fails on
+    the first compiler error with the compiler's own text.
     """
     tool = replace(tools(), resident=resident)
     official = upstream.runtime()
@@ -115,14 +115,14 @@ def compile_tree(
     for module in up.modules:
         sources = sorted(p for p in (tree / module.artifact).rglob("*") if p.suffix in (".java", ".scala"))
         sources = [p for p in sources if p.relative_to(tree / module.artifact).as_posix() not in module.skip]
-        if not complete:
+        if module.artifact not in complete:
             sources = [p for p in sources if p.relative_to(tree).as_posix() in changed]
         ours = [file for file in sorted(module.own.rglob("*.java")) if own is None or file in own]
         target = out / module.artifact
         target.mkdir(parents=True)
         begin = time.monotonic()
         if sources or ours:
-            compile_module(tool, module, sources, ours, target, [*ready, *official])
+            compile_module(tool, module, sources, ours, target, [*ready, *official], tree / module.artifact)
             progress(f"{module.artifact}: {len(sources) + len(ours)} sources in {time.monotonic() - begin:.1f} s")
         ready.append(target)
 
@@ -135,17 +135,27 @@ def compile_strict(what: str, sources: list[Path], target: Path, path: Iterable[
 
 
 def compile_module(
-    tool: Tools, module: upstream.Module, sources: list[Path], ours: list[Path], target: Path, path: Iterable[Path]
+    tool: Tools,
+    module: upstream.Module,
+    sources: list[Path],
+    ours: list[Path],
+    target: Path,
+    path: Iterable[Path],
+    others: Path | None = None,
 ) -> None:
-    """Compiles sources of one module into `target`, and `ours` also under the strict rules. Raises KpatchError."""
+    """Compiles sources of one module into `target`, and `ours` also under the strict rules. Raises KpatchError.
+
+    `others` has the module's other sources. An anonymous class takes its parameter names from its parent's source.
+    """
     path = [target, *path]
     java = [p for p in [*sources, *ours] if p.suffix == ".java"]
     scala = [p for p in sources if p.suffix == ".scala"]
+    lookup = ["-sourcepath", str(others), "-Xprefer:source", "-implicit:none"] if others and not module.scalac else []
     if scala:
         # scalac reads the Java sources of a mixed module for their signatures; javac then compiles them.
         options = ["-nobootcp", "-cp", _join(path), "-d", target, "-nowarn", *_scalac_options(module)]
         _run(tool, module.artifact, "scalac", options, [*scala, *java])
-    _javac(tool, module.artifact, module.release, target, path, ["-nowarn"], java)
+    _javac(tool, module.artifact, module.release, target, path, ["-nowarn", *lookup], java)
     # Ours once more under the strict rules; upstream's own sources do not pass them.
     _javac(tool, module.artifact, module.release, target, path, _STRICT, ours)
 
@@ -179,16 +189,23 @@ def _run(tool: Tools, what: str, compiler: str, options: list[object], sources: 
     if not sources:
         return
     arguments = [*map(str, options), *map(str, sources)]
-    code, text = tool.resident(compiler, arguments) if tool.resident else _in_new_process(tool, compiler, arguments)
+    if tool.resident and not _is_long(arguments):
+        code, text = tool.resident(compiler, arguments)
+    else:
+        code, text = _in_new_process(tool, compiler, arguments)
     if code:
         raise KpatchError(f"{what} does not compile", text.strip()[:6000], "Correct the sources in the work tree")
+
+
+def _is_long(arguments: Sequence[str]) -> bool:
+    return sum(word.endswith(".scala") for word in arguments) >= _MANY_SOURCES
 
 
 def _in_new_process(tool: Tools, compiler: str, arguments: Sequence[str]) -> tuple[int, str]:
     if compiler == "javac":
         command = [tool.javac, *(f"-J{flag}" for flag in BRIEF)]
     else:
-        brief = BRIEF if sum(word.endswith(".scala") for word in arguments) < _MANY_SOURCES else ()
+        brief = () if _is_long(arguments) else BRIEF
         command = [tool.java, "-Xss8m", "-Xmx3g", *brief, "-cp", _join(tool.scalac), "scala.tools.nsc.Main"]
     done = subprocess.run([*command, *arguments], capture_output=True, text=True, errors="replace", check=False)
     return done.returncode, done.stderr + done.stdout

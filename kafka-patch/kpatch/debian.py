@@ -140,7 +140,9 @@ def _changelog(up: upstream.Upstream) -> str:
     if _is_release(up):
         return text
     made = release(up)
-    change = textwrap.fill(f"{up.description}.", 78, initial_indent="  * ", subsequent_indent="    ")
+    change = textwrap.fill(
+        f"{up.description}.", 78, break_on_hyphens=False, initial_indent="  * ", subsequent_indent="    "
+    )
     signature = f" -- {made.maintainer}  {format_datetime(made.time)}"
     entry = f"{PACKAGE} ({made.version}) unstable; urgency=medium\n\n{change}\n\n{signature}\n"
     return entry if up.kind == "stock" else f"{entry}\n{text}"
@@ -158,7 +160,10 @@ def _control(up: upstream.Upstream, made: Release, root: Path) -> None:
         control = control.partition("Description: ")[0] + "Description: {base} without the patches of Rackspan\n"
     if not _is_release(up):
         control += "" if up.kind == "stock" else " .\n"
-        control += textwrap.indent(textwrap.fill(f"This package has {up.description}.", 78), " ") + "\n"
+        control += (
+            textwrap.indent(textwrap.fill(f"This package has {up.description}.", 78, break_on_hyphens=False), " ")
+            + "\n"
+        )
     (place / "control").write_text(
         control.format(version=made.version, maintainer=made.maintainer, size=size, base=base)
     )

@@ -13,7 +13,7 @@ from kpatch.errors import KpatchError
 _HUNK = re.compile(rb"@@ -(\d+)(?:,(\d+))? \+\d+(?:,(\d+))? @@")
 _GIT_HEADER = re.compile(rb"(old mode|new mode|deleted file|new file|copy|rename|similarity|dissimilarity|index) ")
 _NO_FILE = re.compile(rb"/dev/null|[^\t]*\t(1970-01-01|1969-12-31) .*")
-_UNREADABLE = re.compile(rb"Only in .*: |Binary files .* differ|diff --(cc|combined) |\*{15}$")
+_UNREADABLE = re.compile(rb"Only in \S+: \S+$|Binary files \S+ and \S+ differ$|diff --(cc|combined) |\*{15}$")
 _REMAKE = "Make the patch again with git format-patch, git diff --binary or diff -ruN"
 
 

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
+from functools import cached_property
 from pathlib import Path
 
 from kpatch import affected, jars, resident, upstream
@@ -27,16 +28,18 @@ class Workshop:
 
     def __init__(self, up: upstream.Upstream, libraries: Sequence[Path], folder: Path, stack: ExitStack) -> None:
         self.up, self._libraries, self._folder, self._stack = up, libraries, folder, stack
-        self._tools = compiler.tools()
-        self._jars: dict[str, tuple[dict[str, bytes], Path]] = {}
-        self._written = 0
+        self._jars: dict[frozenset[tuple[str, bytes]], Path] = {}
+
+    @cached_property
+    def tools(self) -> compiler.Tools:
+        """The compilers. Their JVM starts when they are first needed."""
+        found = compiler.tools()
+        warm = self._stack.enter_context(resident.compilers(found.java, found.scalac, compiler.BRIEF))
+        return replace(found, resident=warm)
 
     def compile(self, program: Program, sources: set[str]) -> dict[str, bytes]:
         """The new classes of some sources of one module. Raises KpatchError with the compiler's text."""
         module = self.up.module(artifact_of(min(sources)))
-        if self._tools.resident is None:
-            warm = self._stack.enter_context(resident.compilers(self._tools.java, self._tools.scalac, compiler.BRIEF))
-            self._tools = replace(self._tools, resident=warm)
         tree, target = self._folder / "sources", self._folder / "classes"
         for folder in (tree, target):
             shutil.rmtree(folder, ignore_errors=True)
@@ -44,7 +47,7 @@ class Workshop:
         write_files({path: _relocated(program.sources[path], module) for path in sources}, tree)
         path = [*self._class_path(program, module, set(program.classes_of(sources))), *self._libraries]
         try:
-            compiler.compile_module(self._tools, module, [tree / name for name in sorted(sources)], [], target, path)
+            compiler.compile_module(self.tools, module, [tree / name for name in sorted(sources)], [], target, path)
         except KpatchError as e:
             raise KpatchError(
                 e.what, "\n" + e.observed.replace(f"{tree}/", ""), "\nCorrect the patches, or patch these sources too"
@@ -57,13 +60,13 @@ class Workshop:
             if path.endswith(".class") and path not in without:
                 modules[artifact_of(path)][path.partition("/")[2]] = data
         for artifact, classes in modules.items():
-            if artifact not in self._jars or self._jars[artifact][0] != classes:
-                self._written += 1  # scalac remembers a jar by its name.
-                self._jars[artifact] = classes, self._folder / f"{artifact}-{self._written}.jar"
-                with zipfile.ZipFile(self._jars[artifact][1], "w") as jar:
+            content = frozenset(classes.items())
+            if content not in self._jars:
+                self._jars[content] = self._folder / f"{artifact}-{len(self._jars)}.jar"
+                with zipfile.ZipFile(self._jars[content], "w") as jar:
                     for name, data in classes.items():
                         jar.writestr(zipfile.ZipInfo(name), data)
-            yield self._jars[artifact][1]
+            yield self._jars[content]
 
 
 @contextmanager

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import time
-from dataclasses import replace
 from pathlib import Path
 
 from kpatch import compile as compiler
@@ -25,9 +23,11 @@ def compile_all(up: upstream.Upstream, tree: Path, out: Path, progress: compiler
     worktree.build(tree, up, upstream.source_jars(up))
     progress(f"sources: {len(up.modules)} modules, {len(series.read_series(paths.PATCHES))} patch(es) applied")
     touched = {artifact_of(path) for path in compiler.touched(tree)}
-    modules = tuple(module for module in up.modules if module.artifact in touched or module.own.is_dir())
-    compiler.compile_tree(tree, out, replace(up, modules=modules), complete=True, progress=progress)
-    write_files(_followers(up, tree, out, progress), out / _FOLLOWERS)
+    scala = [module.artifact for module in up.modules if module.scalac and module.artifact in touched]
+    with incremental.workshop(up, upstream.libraries("stock")) as shop:
+        compiler.compile_tree(tree, out, up, complete=scala, progress=progress, resident=shop.tools.resident)
+        progress("untouched sources: searching for those that the patches affect")
+        write_files(_followers(up, tree, out, shop), out / _FOLLOWERS)
     mark.write_text(inputs)
 
 
@@ -53,7 +53,7 @@ def classes(up: upstream.Upstream, tree: Path, out: Path) -> dict[str, bytes]:
     These are all of scalac's, those of patched Java sources and our own, and those that the patches have made stale.
     """
     changed = compiler.touched(tree)
-    result = {}
+    result: dict[str, Path] = {}
     for module in up.modules:
         mine = [p.removeprefix(module.artifact + "/") for p in changed if p.startswith(module.artifact + "/")]
         mine += [p.relative_to(module.own).as_posix() for p in module.own.rglob("*.java")]
@@ -68,13 +68,9 @@ def classes(up: upstream.Upstream, tree: Path, out: Path) -> dict[str, bytes]:
     return {path: file.read_bytes() for path, file in (result | jars.class_files(out / _FOLLOWERS)).items()}
 
 
-def _followers(up: upstream.Upstream, tree: Path, out: Path, progress: compiler.Progress) -> dict[str, bytes]:
-    begin = time.monotonic()
+def _followers(up: upstream.Upstream, tree: Path, out: Path, shop: incremental.Workshop) -> dict[str, bytes]:
     touched, ours = compiler.touched(tree), classes(up, tree, out)
     official = Program(sources(up, tree), incremental.official_entries(up), touched)
     if gone := [p for p, data in official.classes_of(touched).items() if p not in ours and not parsed(data).is_local]:
         raise KpatchError("the patches remove classes", ", ".join(gone), "Keep them: Kafka's compiled tests must link")
-    with incremental.workshop(up, upstream.libraries("stock")) as shop:
-        found = incremental.stale_classes(official, ours, shop)
-    progress(f"untouched sources: {len(found)} class(es) follow from the patches, in {time.monotonic() - begin:.1f} s")
-    return found
+    return incremental.stale_classes(official, ours, shop)

@@ -31,9 +31,7 @@ def check(up: upstream.Upstream, sources: dict[str, Path], out: Path, say: compi
             worktree.apply_patch(tree, series.parse(name, text), text)
             chosen = needed(_added(tree), own)
             try:
-                compiler.compile_tree(
-                    tree, out / "classes", up, complete=False, progress=say, own=chosen, resident=warm
-                )
+                compiler.compile_tree(tree, out / "classes", up, complete=(), progress=say, own=chosen, resident=warm)
             except KpatchError as e:
                 raise KpatchError(
                     f"the series does not compile up to {name}",

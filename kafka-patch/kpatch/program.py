@@ -25,7 +25,7 @@ _PACKAGE = re.compile(rb"^package +([\w.]+)", re.MULTILINE)
 
 def read_jars(jars: Mapping[str, Path], suffixes: tuple[str, ...] = ("",)) -> dict[str, bytes]:
     """The files of some jars (artifact -> jar) whose names have one of the suffixes."""
-    found = {}
+    found: dict[str, bytes] = {}
     for artifact, file in jars.items():
         with zipfile.ZipFile(file) as jar:
             names = (name for name in jar.namelist() if name.endswith(suffixes) and not name.endswith("/"))
@@ -61,6 +61,11 @@ def parsed(data: bytes) -> ClassFile:
 def words(source: bytes) -> frozenset[str]:
     """The identifiers of a source, including those in its comments and strings."""
     return frozenset(word.decode() for word in set(_WORD.findall(source)))
+
+
+def _may_come_from(data: bytes, sources: set[str]) -> bool:
+    """Saves parsing most classes, unless searching for the names would take longer."""
+    return len(sources) > 30 or any(name.encode(errors="surrogateescape") in data for name in sources)
 
 
 def _mentions(data: bytes, name: str) -> bool:
@@ -120,15 +125,12 @@ class Program:
     def classes_of(self, sources: Iterable[str]) -> dict[str, bytes]:
         """The present classes of some sources."""
         wanted = set(sources)
-        names: dict[str, set[str]] = defaultdict(set)
-        for source in wanted:
-            names[artifact_of(source)].add(file_name(source))
+        modules, names = tuple({f"{artifact_of(source)}/" for source in wanted}), set(map(file_name, wanted))
         return {
             path: data
             for path, data in self.entries.items()
-            if path.endswith(".class") and artifact_of(path) in names and "/shaded/" not in path
-            if any(name.encode() in data for name in names[artifact_of(path)])
-            if parsed(data).source in names[artifact_of(path)] and self.source_of(path, data) in wanted
+            if path.startswith(modules) and path.endswith(".class") and "/shaded/" not in path
+            if _may_come_from(data, names) and parsed(data).source in names and self.source_of(path, data) in wanted
         }
 
     def find(self, name: str, artifacts: Iterable[str]) -> ClassFile | None:

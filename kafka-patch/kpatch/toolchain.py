@@ -50,7 +50,8 @@ def compare(
     )
     own_files.remove_sources(out / "src")
     worktree.import_base(out / "src", wanted, sources)
-    compiler.compile_tree(out / "src", out / "classes", wanted, complete=True, progress=say, own=())
+    artifacts = [module.artifact for module in wanted.modules]
+    compiler.compile_tree(out / "src", out / "classes", wanted, complete=artifacts, progress=say, own=())
     return [_compare(m, out) for m in wanted.modules]
 
 

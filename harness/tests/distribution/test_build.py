@@ -34,6 +34,22 @@ def test_a_failed_task_shows_the_output_of_gradle(tmp_path: Path, monkeypatch: p
     assert "Task 'noSuchTask' not found in root project 'rackspan'" in e.value.observed
 
 
+def test_a_custom_build_shows_its_notes_and_only_its_own_error(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    program = tmp_path / "gradle"
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setattr(build, "project_root", lambda: tmp_path)
+    notes: list[str] = []
+    monkeypatch.setattr(Progress, "note", lambda _, text: notes.append(text))
+    program.write_text('#!/bin/sh\nfor last; do :; done\necho "note: not applied" >&2\necho "$last"\n')
+    program.chmod(0o755)
+    assert build.build_custom("acme", tmp_path, Progress(), "stock") == Path("-Pon=stock")
+    assert notes == ["not applied"]
+    program.write_text("#!/bin/sh\nprintf 'step\\nkpatch: bad\\nA.java:1\\n\\nFAILURE: Build failed\\n' >&2\nexit 1\n")
+    with pytest.raises(RackspanError) as e:
+        build.build_custom("acme", tmp_path, Progress())
+    assert e.value.observed == "kpatch: bad\nA.java:1"
+
+
 @needs_gradle
 @pytest.mark.variant
 def test_the_output_of_a_task_is_returned() -> None:

@@ -31,8 +31,8 @@ def edit(artifact, name, old, new):
         text = jar.read(name).decode()
     assert old in text
     path = f"{UP.module(artifact).folder}/src/main/{'java' if name.endswith('.java') else 'resources'}/{name}"
-    sides = (side.splitlines(keepends=True) for side in (text, text.replace(old, new)))
-    lines = difflib.unified_diff(*sides, f"a/{path}", f"b/{path}")  # type: ignore[arg-type]
+    before, after = (side.splitlines(keepends=True) for side in (text, text.replace(old, new)))
+    lines = difflib.unified_diff(before, after, f"a/{path}", f"b/{path}")
     return "".join(line if line.endswith("\n") else f"{line}\n\\ No newline at end of file\n" for line in lines)
 
 
@@ -133,7 +133,7 @@ def test_a_build_on_rackspan_changes_only_what_the_patch_affects(tmp_path):
     assert b"Patched" in entry(home, "kafka-raft", f"{name}.class")
     own = paths.BUILD / "dist" / f"rackspan-kafka_2.13-{UP.version}-{UP.build}"
     ours, theirs = (json.loads((side / "rackspan.json").read_text())["jars"] for side in (own, home))
-    assert ours[f"kafka-metadata-{UP.version}.jar"] == theirs[f"kafka-metadata-{UP.version}.jar"]
+    assert ours[f"kafka_2.13-{UP.version}.jar"] == theirs[f"kafka_2.13-{UP.version}.jar"]
 
 
 def test_the_generator_writes_the_official_sources():

@@ -1,10 +1,12 @@
 """When a complete build may take the classes that are there: only if they were made of the same."""
 
+from contextlib import nullcontext
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
-from kpatch import compile, patched, paths, series, upstream, worktree
+from kpatch import compile, incremental, patched, paths, series, upstream, worktree
 from kpatch.errors import KpatchError
 
 
@@ -22,6 +24,8 @@ def test_classes_are_made_anew_only_if_something_changed(tmp_path: Path, monkeyp
     monkeypatch.setattr(compile, "inputs", lambda: next(reported))
     monkeypatch.setattr(compile, "compile_tree", compile_tree)
     monkeypatch.setattr(compile, "touched", lambda tree: set())
+    monkeypatch.setattr(incremental, "workshop", lambda *arguments: nullcontext(Mock()))
+    monkeypatch.setattr(upstream, "libraries", lambda kind: [])
     monkeypatch.setattr(patched, "_followers", lambda *arguments: {})
     monkeypatch.setattr(worktree, "build", build)
     monkeypatch.setattr(series, "read_series", lambda folder: [])
