@@ -127,7 +127,7 @@ def test_a_failed_build_names_the_class_in_another_jar_and_keeps_the_last_one(ho
 def test_a_build_on_rackspan_changes_only_what_the_patch_affects(tmp_path):
     (tmp_path / "patches").mkdir()
     name = "org/apache/kafka/raft/KafkaRaftClient"
-    (tmp_path / "patches/a.patch").write_text(edit("kafka-raft", f"{name}.java", "Reading KRaft snapshot", "Patched"))
+    (tmp_path / "patches/a.patch").write_text(edit("kafka-raft", f"{name}.java", "Beginning graceful", "Patched"))
     assert build(tmp_path / "patches", "rackspan") == 0
     home = tmp_path / "custom/my-fix/current"
     assert b"Patched" in entry(home, "kafka-raft", f"{name}.class")
