@@ -120,7 +120,7 @@ def test_files_that_the_archive_does_not_use_are_named(build, tree):
 
 def test_a_change_of_kafkas_gradle_build_needs_a_list_of_libraries(build, tree):
     with pytest.raises(KpatchError, match=r"may change the libraries.*libraries\.toml"):
-        custom.apply(tree, build({"a.patch": change(A) + change("gradle/dependencies.gradle")}), print)
+        custom.apply(tree, build({"a.patch": change(A) + change("build.gradle")}), print)
     custom.apply(tree, build({"libraries.toml": ""}), print)
     assert compiler.touched(tree) == {"kafka-clients/p/A.java"}
 
