@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from contextlib import suppress
 from pathlib import Path
 
 from confluent_kafka import KafkaException
@@ -10,6 +11,7 @@ from confluent_kafka import KafkaException
 from harness.common.errors import Exit, RackspanError
 from harness.common.progress import Progress
 from harness.judge.check import Build, Result
+from harness.soak.parts import read
 from harness.soak.results import Soak, words
 from harness.soak.run import HEAP, run_soak
 from harness.soak.saturation import Saturation
@@ -39,6 +41,8 @@ def check_load(build: Build, base: Build, runs: Path, out: Path, progress: Progr
         if isinstance(e, RackspanError) and e.code == Exit.ENVIRONMENT:
             raise
         stopped = e.brief if isinstance(e, RackspanError) else str(e)
+    if (earlier := _completed_cycles(build, out)) and earlier.exit_code == Exit.FAILED:
+        return result_of(earlier, out)
     progress.note(f"the load on {build.label} stopped ({stopped}); trying it on {base.label}")
     details = [stopped, f"logs: {out}"]
     try:
@@ -48,6 +52,14 @@ def check_load(build: Build, base: Build, runs: Path, out: Path, progress: Progr
     if is_base_good:
         return Result("failed", f"its cluster stopped working, unlike that of {base.label}", details)
     return Result("unknown", f"the load did not complete on {base.label} either", details)
+
+
+def _completed_cycles(build: Build, out: Path) -> Soak | None:
+    """The cycles of this build that were checked before its cluster stopped."""
+    with suppress(RackspanError):
+        if (soak := read(out)).origin["build"] == build.distribution.digest:
+            return soak
+    return None
 
 
 def _soak(build: Build, runs: Path, out: Path, progress: Progress) -> Soak:

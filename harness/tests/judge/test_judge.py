@@ -62,6 +62,16 @@ def test_a_cluster_that_stops_is_blamed_only_if_the_base_works(monkeypatch, acme
     assert result.state == state and STOPPED.brief in result.details
 
 
+def test_a_loss_is_named_although_the_cluster_stopped_afterwards(monkeypatch, tmp_path, acme, base):
+    def play(*_):
+        lost = soak("anomalies", {"lost-write": 3})
+        Soak({"build": acme.distribution.digest}, lost.cycles).write(tmp_path)
+        raise STOPPED
+
+    monkeypatch.setattr(checked_load, "_soak", play)
+    assert "3 lost-write" in checked_load.check_load(acme, base, tmp_path, tmp_path, Progress()).summary
+
+
 @pytest.mark.parametrize(
     ("found", "state", "named"),
     [

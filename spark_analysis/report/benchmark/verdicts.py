@@ -223,7 +223,8 @@ def _killed(data: dict[str, Any], of: dict[str, dict[str, Any]]) -> list[dict[st
     # A broker is named by its rack and a number, with a dash where the rack ends in a digit.
     leads = bool({target, re.sub(r"-?\d+$", "", target)} & {*data["workload"]["topic"]["leaders"]})
     old = of.get("baseline", {})
-    against_stock = has_set(of.get("candidate", {})) and (old.get("distribution"), old.get("acks")) == (STOCK, "all")
+    is_stock = old.get("kind", old.get("distribution")) == STOCK
+    against_stock = has_set(of.get("candidate", {})) and is_stock and old.get("acks") == "all"
     if leads and not against_stock:
         return []  # an election takes the same time in every mode
     silence = data["fault"]["silence_ratio"], noise_of(data["fault"]["silence_again"])
