@@ -13,7 +13,7 @@ from harness.common.progress import Progress
 from harness.judge.check import Build, Result
 from harness.soak.parts import read
 from harness.soak.results import Soak, words
-from harness.soak.run import HEAP, run_soak
+from harness.soak.run import run_soak
 from harness.soak.saturation import Saturation
 from harness.soak.schedule import ScheduledFault
 from harness.spec.cluster_spec import parse
@@ -30,7 +30,7 @@ CYCLES = (
     (ScheduledFault("stop", "rack", "a", 1),),
 )
 _RATE = 40
-_CLUSTER = {"name": "judged-load", "racks": "q:0,a:1,b:1,c:1", "controllers": 1, "heap": HEAP, "metrics": False}
+_CLUSTER = {"name": "judged-load", "racks": "q:0,a:1,b:1,c:1", "controllers": 1, "metrics": False}
 
 
 def check_load(build: Build, base: Build, runs: Path, out: Path, progress: Progress) -> Result:

@@ -34,7 +34,6 @@ from harness.spec.rackspan_level import formatted_level
 from harness.spec.replica_assignment import assignment
 
 DEGRADES = "degrade.patch"  # of a distribution that knows min.insync.racks.degrade
-HEAP = {"broker": "256m", "controller": "128m"}
 
 
 def run_soak(
