@@ -7,9 +7,10 @@ from typing import Annotated
 
 import typer
 
-from harness.cli.output import ConsoleProgress, out
+from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import BUILD, install
-from harness.common.errors import usage_error
+from harness.cli.test import results_folder
+from harness.common.errors import RackspanError, usage_error
 from harness.distribution.build import build as build_all
 from harness.distribution.build import build_custom
 from harness.distribution.locate import KINDS, find
@@ -41,6 +42,9 @@ def build(
             show_default="rackspan",
         ),
     ] = None,
+    skip_tests: Annotated[
+        bool, typer.Option("--skip-tests", help="Do not run the tests that the patches add or change.")
+    ] = False,
 ) -> None:
     """Build the Rackspan and stock distributions and the load client if their sources changed, or a custom broker."""
     if (patches is None) != (name is None):
@@ -55,6 +59,10 @@ def build(
             observed="--patches was not given" if patches is None else f"--on takes {' or '.join(KINDS)}",
             do="run for example `rackspan build --patches my-patches --name acme --on stock`",
         )
+    if skip_tests and patches is None:
+        raise usage_error(
+            "--skip-tests has nothing to skip", observed="--patches was not given", do="leave out --skip-tests"
+        )
     if patches is not None and not patches.is_dir():
         raise usage_error(
             f"no patches in {patches}", observed="it is not a folder", do="name a folder of *.patch files"
@@ -63,7 +71,31 @@ def build(
     install(BUILD, progress)
     if patches is not None and name is not None:
         out.print(str(build_custom(name, patches, progress, on or "rackspan")), markup=False)
+        if not skip_tests:
+            _test_patches(name, progress)
         return
     build_all(progress)
     for kind in KINDS:
         out.print(str(find(kind).home), markup=False)
+
+
+def _test_patches(name: str, progress: ConsoleProgress) -> None:
+    """Runs the tests in the patches of a custom build. Raises RackspanError if one fails or does not compile."""
+    from harness.upstream_tests.edits import has_tests  # here, as every command would wait for these imports
+    from harness.upstream_tests.patch_tests import run_patch_tests
+
+    custom = find(name)
+    if not has_tests(custom.custom_patches):
+        return
+    build_all(progress)  # A failed test is repeated on the base.
+    result = run_patch_tests(custom, results_folder(), progress)
+    assert result is not None
+    for line in result.lines():
+        err.print(line, markup=False)
+    if not result.ok:
+        raise RackspanError(
+            f"{name} was built, but the tests in its patches failed",
+            observed=result.summary(),
+            do=f"correct the patches and build again; see {result.log}",
+        )
+    err.print(f"tests in the patches: {result.summary()}", markup=False)

@@ -5,16 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.ducktape_support.session import TestOutcome, failures, run_suite
 from harness.judge.check import Build, Result
-from harness.test_runner.named_tests import suites_for
 from harness.upstream_tests.patch_tests import run_patch_tests
 from harness.upstream_tests.related_tests import run_related_tests
 from harness.upstream_tests.session import NO_TIME, SuiteResult
 
 # These limits keep the whole run within 15 minutes. Classes that they leave out are named.
 _PATCH_TESTS_SECONDS, _KAFKA_TESTS_SECONDS = 150, 90
+_SUITES = {"stock": ["any_broker.yml"], "rackspan": ["any_broker.yml", "rack_guarantee.yml"]}
 _NAMED_IN_SUMMARY = 3
 _NO_PATCHES = Result("skipped", "its patches are not known, because it is no custom build of this installation")
 
@@ -51,7 +52,8 @@ def of_system(build: Build, base: Build, folder: Path, progress: Progress) -> Re
     def run(on: Build, tests: Sequence[str], results: Path) -> Sequence[TestOutcome]:
         return run_suite(tests, results, {"distribution": on.home}, progress, attempts=2).outcomes
 
-    outcomes = run(build, suites_for(build.distribution.kind), folder / "system")
+    suites = [str(project_root() / "system_tests" / "suites" / name) for name in _SUITES[build.distribution.kind]]
+    outcomes = run(build, suites, folder / "system")
     failed = [outcome for outcome in outcomes if outcome.status == "FAIL"]
     passed = sum(outcome.status in ("PASS", "FLAKY") for outcome in outcomes)
     if not failed:

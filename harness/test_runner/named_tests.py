@@ -47,7 +47,7 @@ class Request:
         kind = name if name is None or name in KINDS else find(name).kind  # ours may not be built yet
         if self.suites or kind is None:
             return list(self.suites)
-        return suites_for(kind)
+        return [str(project_root() / suite) for suite in (ANY_BROKER, *([PLAN] if kind == "rackspan" else []))]
 
     def stage(self, suites: Sequence[str], folder: Path) -> Stage:
         """The stage that runs the suites in the current folder, with its results below `folder`."""
@@ -75,11 +75,6 @@ class Request:
                 do="name only one",
             )
         return parse({"distribution": self.distribution}).distribution
-
-
-def suites_for(kind: str) -> list[str]:
-    """The suites that a build on `rackspan` or on `stock` must pass."""
-    return [str(project_root() / suite) for suite in (ANY_BROKER, *([PLAN] if kind == "rackspan" else []))]
 
 
 def _has_no_cell(symbol: str) -> bool:
