@@ -46,6 +46,8 @@ ELSEWHERE = {
     "gradle checkChanges": "before the stages",
     "gradle benchmark": "test_documents runs it with fewer rounds, from kafka-patch/README.md",
     "./rackspan run": "main job",
+    "./rackspan build --patches my-patches --name acme": "installed wheel",
+    "./rackspan run --distribution acme": "installed wheel",
     "./rackspan verify-stock": "upstream tests",
     "./rackspan soak --against stock --seed 1": "differential campaign",
     "./rackspan bench scorecard --seed 1": "scorecard",

@@ -4,7 +4,10 @@
 
 import json
 import os
+import re
+import shlex
 import subprocess
+import zipfile
 from pathlib import Path
 
 import pytest
@@ -12,8 +15,10 @@ import pytest
 from harness.common.paths import project_root
 from harness.ducktape_support.session import CLUSTER
 from harness.test_runner.stage_list import SHORT
+from harness.tests.support import planted_patches
 from harness.tests.support.installed_copy import InstalledCopy, build_wheel
 from harness.tests.support.own_workload import BRIEF, write_documented_workload
+from harness.tests.upstream_tests.custom_builds import diff
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(3600)]
 
@@ -25,6 +30,17 @@ PATCH = """\
      public static void printVersionAndExit() {
 +        System.out.println("patched by its user");
          System.out.println(AppInfoParser.getVersion() + " (Commit:" + AppInfoParser.getCommitId() + ")");
+"""
+TEST_FILE = "server/src/test/java/org/apache/kafka/server/OwnTest.java"
+TEST = """\
+package org.apache.kafka.server;
+
+public class OwnTest {
+    @org.junit.jupiter.api.Test
+    public void testSum() {
+        org.junit.jupiter.api.Assertions.assertEquals(2, 1 + 1);
+    }
+}
 """
 
 
@@ -80,17 +96,74 @@ def test_two_producer_settings_are_compared_on_a_cluster_of_the_user(installed):
     assert page == installed.work / "build" / "bench" / "linger" / "report.html" and "linger.ms=20" in page.read_text()
 
 
-def test_a_custom_broker_has_its_patch_and_its_name(installed):
-    (installed.work / "my patches").mkdir()
-    (installed.work / "my patches" / "greeting.patch").write_text(PATCH)
-    archive = Path(succeed(installed, "build", "--patches", "my patches", "--name", "acme"))
-    home = archive.with_suffix("")
-    label = json.loads((home / "rackspan.json").read_text())["custom"]
+def documented_commands(section):
+    page = (project_root() / "docs" / "own-work.md").read_text()
+    text = page.split(f"## {section}\n")[1].split("\n#")[0]
+    return [
+        shlex.split(line)[1:] for block in re.findall(r"```sh\n(.*?)```", text, re.S) for line in block.splitlines()
+    ]
+
+
+def reported(page):
+    return json.loads(Path(page).with_name("report.json").read_text())
+
+
+def test_the_manual_leads_from_a_harmless_patch_to_its_verdict_and_its_package(installed):
+    folder = planted_patches.LOGS_AT_START.write(installed.work / "my-patches")
+    (folder / "version.patch").write_text(PATCH)
+    (folder / "test.patch").write_text(diff(TEST_FILE, None, TEST))
+    build, run, up, down, package = documented_commands("Build a custom broker")
+
+    built = installed.run("rackspan", *build)
+    assert built.returncode == 0 and "tests in the patches: 1 passed" in built.stderr, built.stderr
+    archive = Path(built.stdout.strip())
+    label = json.loads((archive.with_suffix("") / "rackspan.json").read_text())["custom"]
     assert label.startswith("acme-") and archive.is_file() and archive.name.endswith(f"-{label}.tgz")
-    assert label in subprocess.check_output([home / "bin" / "rackspan-kafka.sh", "--version"], text=True)
-    succeed(installed, "up", "--racks", "a:1", "--controllers", "1", "--distribution", "acme")
+    assert label in subprocess.check_output([archive.with_suffix("") / "bin/rackspan-kafka.sh", "--version"], text=True)
+
+    document = reported(succeed(installed, *run))
+    assert document["verdict"]["text"].startswith("acme passed all checks, and is not clearly slower or faster")
+    assert [check["state"] for check in document["build"]["checks"]] == ["passed"] * 4
+
+    succeed(installed, *up)
     version = succeed(installed, "exec", "a1", "--", "kafka-topics.sh", "--version")
     assert "patched by its user" in version and label in version
+    succeed(installed, *down)
+
+    (deb,) = (line for line in succeed(installed, *package).splitlines() if line.endswith(".deb"))
+    assert label.replace("-", ".") in subprocess.check_output(["dpkg-deb", "--field", deb, "Version"], text=True)
+    subprocess.run(["dpkg-deb", "--extract", deb, installed.folder / "unpacked"], check=True)
+    (jar,) = (installed.folder / "unpacked").rglob("kafka-server-[0-9]*.jar")
+    with zipfile.ZipFile(jar) as classes:
+        assert planted_patches.GREETING.encode() in classes.read("org/apache/kafka/server/BrokerLifecycleManager.class")
+
+    write_documented_test(installed.work)
+    (test,) = documented_commands("Run your own ducktape tests")
+    tested = installed.run("rackspan", *test)
+    assert tested.stdout.startswith("1 passed, 0 failed") and label in tested.stderr, tested.stderr
+
+
+@pytest.mark.parametrize(
+    ("planted", "base", "verdict"),
+    [
+        (planted_patches.LOSES_RECORDS, "rackspan", "planted failed. Load with faults: it lost acknowledged records"),
+        (planted_patches.ADDS_2_MS, "stock", "planted is slower than stock Kafka: median latency is "),
+    ],
+    ids=["loses records", "adds 2 ms"],
+)
+def test_a_harmful_patch_is_caught_and_named(installed, planted, base, verdict, tmp_path):
+    succeed(installed, "build", "--patches", planted.write(tmp_path / "my patches"), "--name", "planted", "--on", base)
+    done = installed.run("rackspan", "run", "--distribution", "planted")
+    assert done.returncode == 1 and reported(done.stdout.strip())["verdict"]["text"].startswith(verdict), done.stderr
+
+
+def test_a_failed_test_in_a_patch_fails_its_build(installed, tmp_path):
+    (tmp_path / "version.patch").write_text(PATCH)
+    (tmp_path / "test.patch").write_text(diff(TEST_FILE, None, TEST.replace("1 + 1", "1 + 2")))
+    build = ("build", "--patches", tmp_path, "--name", "tested")
+    done = installed.run("rackspan", *build)
+    assert done.returncode == 1 and "OwnTest.testSum" in done.stderr, done.stderr
+    succeed(installed, *build, "--skip-tests")
 
 
 @pytest.mark.parametrize("installer", [("pipx", "install"), ("uv", "tool", "install")], ids=["pipx", "uv"])
