@@ -65,7 +65,7 @@ def judge(
             try:
                 folders.append(run_bench(runs, workload, campaign=campaign, progress=progress))
             except (RackspanError, KafkaException) as e:
-                record(f"Benchmark of {workload.name}", _unknown(e))
+                record(f"Benchmark {workload.name}", _unknown(e))
     return folders
 
 

@@ -65,4 +65,6 @@ def benchmarks(build: Build, base: Build, jvm: Literal["quick", "full"]) -> list
         "record": "histogram",
         "limits": _LIMITS,
     }
-    return [checked(shared | own, f"the {own['name']} benchmark") for own in (_LATENCY, _THROUGHPUT)]
+    # A report lists the earlier runs of the same name, which concern only the same build.
+    digest = build.distribution.digest[:8]
+    return [checked(shared | own | {"name": f"{own['name']}-{digest}"}, own["name"]) for own in (_LATENCY, _THROUGHPUT)]

@@ -9,6 +9,7 @@ from spark_analysis.report import words
 from spark_analysis.statistics.verdict_words import IMPROVED, NOISY, NOT_ENOUGH, NOT_SHOWN, REGRESSED, WITHIN_NOISE
 
 BETTER, WORSE, SAME, UNKNOWN = "better", "worse", "no clear difference", "inconclusive"
+PRICE = "the price of the gain"
 # A new JVM can be a few per cent faster or slower than another of the same build for its whole life. One control
 # samples that only once, so a smaller difference is never blamed on a patch.
 LEAST_CLEAR = 1.1
@@ -23,9 +24,9 @@ def measures(data: dict[str, Any]) -> Iterator[Row]:
     knee, cpu = data["knee"], data["processor_time"] or {"modes": []}
     if knee:
         values = _values(knee["capacity"], "per_s", lambda rate: f"{words.short(rate)} records/s")
-        yield _row("throughput", knee["ratios"].get("candidate"), values, more_is_better=True)
+        yield (speed := _row("throughput", knee["ratios"].get("candidate"), values, more_is_better=True))
     else:
-        yield _latency("median latency", data, 500)
+        yield (speed := _latency("median latency", data, 500))
         if any(row["per_thousand"] == 990 for row in data["ratios"]):
             yield _latency("p99 latency", data, 990) | {"required": False}
         if data["end_to_end"]:
@@ -33,7 +34,9 @@ def measures(data: dict[str, Any]) -> Iterator[Row]:
     ratio = next((row["ratio"] for row in cpu["modes"] if row["role"] == "candidate"), None)
     # Seconds per million records are microseconds per record.
     values = _values(cpu["modes"], "seconds", lambda us: f"{words.short(us)} µs")
-    yield _row(f"CPU time per record at {'full speed' if knee else 'a steady rate'}", ratio, values)
+    cost = _row(f"CPU time per record at {'full speed' if knee else 'a steady rate'}", ratio, values)
+    # A faster broker gets smaller batches, which alone can raise the CPU time of a record.
+    yield cost | {"result": PRICE} if (speed["result"], cost["result"]) == (BETTER, WORSE) else cost
 
 
 def _latency(name: str, data: dict[str, Any], per_thousand: int) -> Row:

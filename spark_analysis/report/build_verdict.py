@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 
 from spark_analysis.report import build_speed, words
-from spark_analysis.report.build_speed import BETTER, SAME, WORSE
+from spark_analysis.report.build_speed import BETTER, PRICE, SAME, WORSE
 from spark_analysis.report.checks_raw import CHECKS
 from spark_analysis.statistics.success import MARGIN
 
@@ -47,7 +47,7 @@ def _failed_records(data: Row) -> Iterator[Row]:
     ours, theirs = rates.get("candidate"), rates.get("baseline")
     if ours and theirs and ours["rate"] < theirs["rate"] - MARGIN:
         summary = f"it acknowledged {ours['percent']} of the records without a fault, against {theirs['percent']}"
-        yield _check(f"Benchmark of {data['workload']['name']}", FAILED, summary)
+        yield _check(f"Benchmark {data['workload']['name']}", FAILED, summary)
 
 
 def _gaps(run: Row, benchmarks: Sequence[Row]) -> Iterator[Row]:
@@ -57,7 +57,7 @@ def _gaps(run: Row, benchmarks: Sequence[Row]) -> Iterator[Row]:
     present = {data["workload"]["name"] for data in benchmarks}
     for name in run["spec"]["benchmarks"]:
         if name not in present:
-            yield _check(f"Benchmark of {name}", UNKNOWN, "its run folder is not part of this report")
+            yield _check(f"Benchmark {name}", UNKNOWN, "its run folder is not part of this report")
 
 
 def _check(name: str, state: str, summary: str) -> Row:
@@ -72,18 +72,18 @@ def _verdict(build: str, base: str, checks: Sequence[Row], measures: Sequence[Ro
         return "; ".join(build_speed.change(row) for row in measures if row["result"] == result)
 
     worse, better = changes(WORSE), changes(BETTER)
-    gains = f" On the other hand, {better}." if better else ""
     if failures := named(FAILED):
         slower = f" It is also slower than {base}: {worse}." if worse else ""
         return FAILED, f"{build} failed. {' '.join(failures)}{slower}"
     if worse:
-        return FAILED, f"{build} is slower than {base}: {worse}.{gains}"
+        return FAILED, f"{build} is slower than {base}: {worse}."
     undecided = [row for row in measures if row["required"] and row["result"] == build_speed.UNKNOWN]
     causes = dict.fromkeys(f"Speed: {row['cause']}." for row in undecided)
     if unknown := [*named(UNKNOWN), *causes]:
         return UNKNOWN, f"There is no verdict on {build}. {' '.join(unknown)}"
     if better:
-        return PASSED, f"{build} passed all checks, and is faster than {base}: {better}.{_hidden(measures)}"
+        price = f" In return, {changes(PRICE)}." if changes(PRICE) else ""
+        return PASSED, f"{build} passed all checks, and is faster than {base}: {better}.{price}{_hidden(measures)}"
     return PASSED, f"{build} passed all checks, and is not clearly slower or faster than {base}.{_hidden(measures)}"
 
 

@@ -97,6 +97,17 @@ def test_more_throughput_is_better(tmp_path, faster, ratio, text):
     assert text in verdict(checks_part(tmp_path, LOAD), part)[1]
 
 
+@pytest.mark.parametrize(
+    ("latency", "state", "text"), [(0.5, "passed", "In return, CPU"), (1, "failed", "Rackspan: CPU")]
+)
+def test_more_cpu_time_fails_a_build_unless_it_buys_speed(tmp_path, faster, latency, state, text):
+    part, row = with_median(faster, around(latency), 1.02), ratios(around(1.5))
+    cpu = next(mode for mode in part["bench"]["processor_time"]["modes"] if mode["role"] == "candidate")
+    cpu["ratio"] = row | noise_and_verdict("candidate", row, 1.02)
+    found = verdict(checks_part(tmp_path, LOAD), part)
+    assert found[0] == state and f"{text} time per record at a steady rate is 52 % higher" in found[1]
+
+
 def test_a_failed_check_outweighs_any_gain_and_opens_the_page(tmp_path, faster):
     made = document.build([checks_part(tmp_path, LOST), faster], [])
     text = "acme failed. Load with faults: it lost acknowledged records (3 lost-write)."
@@ -116,7 +127,7 @@ def test_nothing_passes_while_a_part_is_missing(tmp_path, faster):
     undecided = LOAD | {"state": "unknown", "summary": "not every record could be checked"}
     assert verdict(checks_part(tmp_path / "a", undecided), faster)[0] == "unknown"
     state, text = verdict(checks_part(tmp_path / "b", LOAD, benchmarks=("made", "throughput")), faster)
-    assert state == "unknown" and "Benchmark of throughput" in text
+    assert state == "unknown" and "Benchmark throughput" in text
     assert verdict(checks_part(tmp_path / "c", LOAD) | {"state": "failed"}, faster)[0] == "unknown"
     of_another_run = faster | {"spec": faster["spec"] | {"campaign": {"id": "judge-0"}}}
     assert verdict(checks_part(tmp_path / "d", LOAD), of_another_run)[0] == "unknown"
