@@ -9,7 +9,7 @@ from spark_analysis.report import words
 from spark_analysis.statistics.verdict_words import IMPROVED, NOISY, NOT_ENOUGH, NOT_SHOWN, REGRESSED, WITHIN_NOISE
 
 BETTER, WORSE, SAME, UNKNOWN = "better", "worse", "no clear difference", "inconclusive"
-PRICE = "the price of the gain"
+PRICE = "higher for that gain"
 # A new JVM can be a few per cent faster or slower than another of the same build for its whole life. One control
 # samples that only once, so a smaller difference is never blamed on a patch.
 LEAST_CLEAR = 1.1

@@ -38,7 +38,7 @@ def summary(document: dict[str, Any]) -> str:
 
 
 def _build(judged: dict[str, Any]) -> str:
-    checks = [[row["name"], f"{row['mark']} {row['state']}: {row['summary']}"] for row in judged["checks"]]
+    checks = [[row["name"], f"{row['mark']} {row['summary']}"] for row in judged["checks"]]
     head = ["measure", judged["build"]["label"], judged["base"]["label"], "ratio", "95 % interval", "noise", "result"]
     speed = [
         [row["name"], *row["values"], words.number(row["estimate"]), words.span(row), words.noise(row), row["result"]]

@@ -108,6 +108,13 @@ def test_more_cpu_time_fails_a_build_unless_it_buys_speed(tmp_path, faster, late
     assert found[0] == state and f"{text} time per record at a steady rate is 52 % higher" in found[1]
 
 
+def test_the_verdict_names_the_first_change_and_counts_the_others(tmp_path, faster):
+    part, row = with_median(faster, around(2), 1.02), ratios(around(1.5))
+    cpu = next(mode for mode in part["bench"]["processor_time"]["modes"] if mode["role"] == "candidate")
+    cpu["ratio"] = row | noise_and_verdict("candidate", row, 1.02)
+    assert verdict(checks_part(tmp_path, LOAD), part)[1].endswith(" ms), and 1 other measure is worse.")
+
+
 def test_a_failed_check_outweighs_any_gain_and_opens_the_page(tmp_path, faster):
     made = document.build([checks_part(tmp_path, LOST), faster], [])
     text = "acme failed. Load with faults: it lost acknowledged records (3 lost-write)."

@@ -19,7 +19,8 @@ def bench_warnings(name: str, data: dict[str, Any]) -> list[str]:
     found = [*_blocks(data), *(f"{sentence}." for sentence in plan.sentences(data["plan"]))]
     modes = data["oracle"]["modes"] if data["oracle"] else []
     found += [f"{text}: the ideal is wrong there." for mode in modes if (text := early(mode))]
-    if data["cpu_busy"] is not None and data["cpu_busy"] >= words.SATURATED:
+    is_full_speed = data.get("knee") and data["workload"]["load"].get("unanswered_kib")
+    if not is_full_speed and data["cpu_busy"] is not None and data["cpu_busy"] >= words.SATURATED:
         found.append(words.machine(data))
     return [f"{name}: {sentence}" for sentence in found + _not_warm(data)]
 
