@@ -89,7 +89,8 @@ def _test_patches(name: str, progress: ConsoleProgress) -> None:
         return
     build_all(progress)  # A failed test is repeated on the base.
     result = run_patch_tests(custom, results_folder(), progress)
-    assert result is not None
+    if result is None:
+        return
     for line in result.lines():
         err.print(line, markup=False)
     if not result.ok:

@@ -49,6 +49,16 @@ class Edits:
         return bool(self.files or self.errors or self.unusable)
 
 
+def has_tests(patches: Sequence[Path]) -> bool:
+    """True if a patch names a file of the tests. Unlike `apply_edits`, this needs no build."""
+
+    def is_test(path: str) -> bool:
+        return bool(_TEST_PATH.fullmatch(path) or _OTHER_TESTS.fullmatch(path))
+
+    files = (PatchFile(file, is_test) for file in patches)
+    return any(any(map(is_test, patch.paths)) or (patch.error and b"src/test" in patch.text) for patch in files)
+
+
 def apply_edits(patches: Sequence[Path], published: PublishedTests, tree: Path) -> Edits:
     """Applies the patches in order, in the new folder `tree`."""
     tree.mkdir()

@@ -48,10 +48,22 @@ def faster(tmp_path_factory):
     return bench_part(tmp_path_factory.mktemp("faster"))
 
 
+def compared(by_round, noise):
+    row = ratios(by_round)
+    assert row
+    return row | noise_and_verdict("candidate", row, noise)
+
+
+def with_cpu_time(part, ratio):
+    cpu = next(mode for mode in part["bench"]["processor_time"]["modes"] if mode["role"] == "candidate")
+    cpu["ratio"] = compared(around(ratio), 1.02)
+    return part
+
+
 def with_median(part, by_round, noise):
-    part, row = copy.deepcopy(part), ratios(by_round)
+    part = copy.deepcopy(part)
     median = next(r for r in part["bench"]["ratios"] if (r["role"], r["per_thousand"]) == ("candidate", 500))
-    median |= row | noise_and_verdict("candidate", row, noise)
+    median |= compared(by_round, noise)
     return part
 
 
@@ -92,7 +104,7 @@ def test_only_a_difference_beyond_the_noise_and_a_tenth_counts(tmp_path, faster,
 def test_more_throughput_is_better(tmp_path, faster, ratio, text):
     part = copy.deepcopy(faster)
     capacity = [{"role": "candidate", "per_s": 1000 * ratio}, {"role": "baseline", "per_s": 1000}]
-    row = ratios(around(ratio)) | {"noise": 1.05, "verdict": "within noise"}
+    row = compared(around(ratio), 1.05)
     part["bench"]["knee"] = {"capacity": capacity, "ratios": {"candidate": row}}
     assert text in verdict(checks_part(tmp_path, LOAD), part)[1]
 
@@ -101,17 +113,13 @@ def test_more_throughput_is_better(tmp_path, faster, ratio, text):
     ("latency", "state", "text"), [(0.5, "passed", "In return, CPU"), (1, "failed", "Rackspan: CPU")]
 )
 def test_more_cpu_time_fails_a_build_unless_it_buys_speed(tmp_path, faster, latency, state, text):
-    part, row = with_median(faster, around(latency), 1.02), ratios(around(1.5))
-    cpu = next(mode for mode in part["bench"]["processor_time"]["modes"] if mode["role"] == "candidate")
-    cpu["ratio"] = row | noise_and_verdict("candidate", row, 1.02)
+    part = with_cpu_time(with_median(faster, around(latency), 1.02), 1.5)
     found = verdict(checks_part(tmp_path, LOAD), part)
     assert found[0] == state and f"{text} time per record at a steady rate is 52 % higher" in found[1]
 
 
 def test_the_verdict_names_the_first_change_and_counts_the_others(tmp_path, faster):
-    part, row = with_median(faster, around(2), 1.02), ratios(around(1.5))
-    cpu = next(mode for mode in part["bench"]["processor_time"]["modes"] if mode["role"] == "candidate")
-    cpu["ratio"] = row | noise_and_verdict("candidate", row, 1.02)
+    part = with_cpu_time(with_median(faster, around(2), 1.02), 1.5)
     assert verdict(checks_part(tmp_path, LOAD), part)[1].endswith(" ms), and 1 other measure is worse.")
 
 

@@ -9,7 +9,7 @@ from spark_analysis.report.benchmark.goals import PROCESSOR_TIME
 from spark_analysis.report.benchmark.headline import headline
 from spark_analysis.report.benchmark.rounds import ratios
 from spark_analysis.report.benchmark.verdicts import against_stock
-from spark_analysis.report.gate_file import Gate, Gates
+from spark_analysis.report.gate_file import Gates
 from spark_analysis.statistics.verdict_words import BEYOND, GOAL_MET, IMPROVED, NOISY, NOT_SHOWN, REGRESSED
 from spark_analysis.tests import plain_counts
 from spark_analysis.tests.generated_bench import MODES, bench_run
@@ -70,7 +70,7 @@ def test_a_control_with_too_few_rounds_is_named_as_the_cause(tmp_path):
     part = part_of(tmp_path, 8, {"control": {1, 4, 5}}, keep_noisy=False)
     data, cause = part["bench"], f"{NOT_SHOWN}the control has 5 valid rounds, and the noise needs 6"
     assert ratio(data, "candidate")["verdict"] == cpu_verdict(data, "candidate") == goal(data, "P1")["verdict"] == cause
-    required = Gates(gates=[Gate(name="faster", of="ratio", quantile="p50", at_most=0.5)])
+    required = Gates.model_validate({"gates": [{"name": "faster", "of": "ratio", "quantile": "p50", "at_most": 0.5}]})
     (result,) = gates.evaluate(required, {"runs": [part]})
     assert not result.met and result.observed.startswith(cause)
 

@@ -1,9 +1,9 @@
 """Patches with a known effect, made from the sources of the current build, with the paths of Kafka's repository."""
 
-import difflib
 from dataclasses import dataclass
 
 from harness.common.paths import project_root
+from harness.tests.upstream_tests.custom_builds import diff
 
 
 @dataclass(frozen=True)
@@ -18,10 +18,10 @@ class Planted:
         """Creates a patch folder, and returns it."""
         before = (project_root() / "build" / "kafka-src" / self.artifact / self.source).read_text()
         assert before.count(self.old) == 1, f"{self.source} has changed"
-        lines = (text.splitlines(keepends=True) for text in (before, before.replace(self.old, self.new)))
-        names = (f"{side}/{self.folder}/{self.source}" for side in "ab")
         folder.mkdir(parents=True)
-        (folder / "planted.patch").write_text("".join(difflib.unified_diff(*lines, *names)))
+        (folder / "planted.patch").write_text(
+            diff(f"{self.folder}/{self.source}", before, before.replace(self.old, self.new))
+        )
         return folder
 
 
