@@ -69,9 +69,9 @@ def _verdict(build: str, base: str, checks: Sequence[Row], measures: Sequence[Ro
         return [f"{check['name']}: {check['summary']}." for check in checks if check["state"] == state]
 
     def changes(result: str) -> str:
-        first, *others = [row for row in measures if row["result"] == result] or [None]
-        more = f", and {len(others)} other measure{' is' if len(others) == 1 else 's are'} {result}" if others else ""
-        return build_speed.change(first) + more if first else ""
+        rows = [row for row in measures if row["result"] == result]
+        others = f", and {len(rows) - 1} other measure{' is' if len(rows) == 2 else 's are'} {result}"
+        return build_speed.change(rows[0]) + (others if rows[1:] else "") if rows else ""
 
     worse, better = changes(WORSE), changes(BETTER)
     if failures := named(FAILED):
