@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 from typing import Literal
 
@@ -32,13 +33,22 @@ def judge_build(
     results: Path,
 ) -> None:
     """Prints the verdict and the path of the page, and exits with the code of the verdict. Raises RackspanError."""
-    for given in {name, against or name}.difference(KINDS):
-        find(given)  # A misspelt name must not wait for the build.
+    against = against or (name if name in KINDS else find(name).kind)
+    # Bad input must not wait for the build.
+    homes = [given if given in KINDS else find(given).home for given in (name, against)]
+    if homes[0] == homes[1]:
+        raise usage_error(
+            f"{name} would be compared with itself",
+            observed=f"both sides are {homes[0]}",
+            do="name a build of `rackspan build --patches`, or choose the other side with --against",
+        )
     report.check_folder(to)
     progress = ConsoleProgress()
     install(BUILD, progress)
     build_all(progress)
-    build, base = _builds(name, against)
+    build, base = Build.named(name), Build.named(against)
+    if build.label == base.label:
+        build = replace(build, label=build.home)
     progress.note(f"judging {build.distribution.version} against {base.distribution.version}")
     workloads = [with_lengths(each) for each in benchmarks(build, base, jvm)]
     page = report.write(judge(build, base, workloads, report.runs_folder(), results, progress), to, progress)
@@ -48,15 +58,3 @@ def judge_build(
     out.print(str(page), markup=False)
     if code := _EXIT_CODES[reported["verdict"]["state"]]:
         raise typer.Exit(code)
-
-
-def _builds(name: str, against: str | None) -> tuple[Build, Build]:
-    build = Build.named(name)
-    base = Build.named(against or build.distribution.kind)
-    if build.home == base.home:
-        raise usage_error(
-            f"{name} would be compared with itself",
-            observed=f"both sides are {build.home}",
-            do="name a build of `rackspan build --patches`, or choose the other side with --against",
-        )
-    return (Build(build.home, build.distribution) if build.label == base.label else build), base

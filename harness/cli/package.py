@@ -14,7 +14,7 @@ from harness.distribution.build import package as package_all
 def package(
     distribution: Annotated[
         str,
-        typer.Option(metavar="NAME", help="rackspan, stock, or the name of a custom broker."),
+        typer.Option(metavar="NAME", help="Build to package: rackspan, stock, or the name of a custom broker."),
     ] = "rackspan",
 ) -> None:
     """Build the Debian package and the bill of materials next to the archive, and print their paths."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from functools import cached_property
 from typing import Literal
 
 from harness.distribution.locate import Distribution, find
@@ -14,26 +13,22 @@ State = Literal["passed", "failed", "unknown", "skipped"]
 
 @dataclass(frozen=True)
 class Build:
-    """A distribution under the name that the user gave."""
+    """A distribution and its name in sentences."""
 
-    name: str
+    label: str
     distribution: Distribution
 
     @classmethod
     def named(cls, name: str) -> Build:
         """Raises RackspanError if there is no such distribution."""
-        return cls(name, find(name))
+        found = find(name)
+        labels = {"rackspan": "Rackspan", "stock": "stock Kafka"}
+        return cls(labels.get(name) or (found.version if "/" in name else name), found)
 
-    @cached_property
+    @property
     def home(self) -> str:
         """Its folder. Unlike its name, this still selects the same jars if the user rebuilds during a run."""
         return str(self.distribution.home)
-
-    @property
-    def label(self) -> str:
-        """Its name in sentences."""
-        labels = {"rackspan": "Rackspan", "stock": "stock Kafka"}
-        return labels.get(self.name) or (self.distribution.version if "/" in self.name else self.name)
 
     @property
     def min_racks(self) -> int:

@@ -50,10 +50,10 @@ def test_the_load_passes_only_if_every_record_was_checked(done, state, summary):
     assert (result.state, result.summary) == (state, summary)
 
 
-@pytest.mark.parametrize(("stops_on", "state"), [({"acme"}, "failed"), ({"acme", "rackspan"}, "unknown")])
+@pytest.mark.parametrize(("stops_on", "state"), [({"acme"}, "failed"), ({"acme", "Rackspan"}, "unknown")])
 def test_a_cluster_that_stops_is_blamed_only_if_the_base_works(monkeypatch, acme, base, stops_on, state):
     def play(build, *_):
-        if build.name in stops_on:
+        if build.label in stops_on:
             raise STOPPED
         return soak()
 
