@@ -92,9 +92,13 @@ def _build(commit: str, cache: Path) -> None:
 
 
 def _has_our_libraries(source: Path) -> bool:
-    """True if the release locks the libraries that this checkout has already resolved."""
+    """True if this checkout has resolved all that the release locks, and ships no other libraries."""
     theirs, ours = (root / "gradle" / "artifacts.lock" for root in (source, project_root()))
-    return theirs.is_file() and theirs.read_bytes() == ours.read_bytes() and (project_root() / _RESOLVED).is_file()
+    if not (theirs.is_file() and (project_root() / _RESOLVED).is_file()):
+        return False
+    then, now = (set(lock.read_text(encoding="utf-8").splitlines()) for lock in (theirs, ours))
+    added_roles = {role for line in now - then for role in line.rpartition(" ")[2].split(",")}
+    return then <= now and not added_roles & {"runtime", "updates"}
 
 
 def _compile_changes(commit: str, source: Path) -> Path:
