@@ -11,7 +11,8 @@ def counted(inside: DataFrame, polls: DataFrame) -> DataFrame:
 
     A record counts once for each consumer group.
     """
-    observed = polls.groupBy("run", "consumer", "producer", "seq").agg(F.min("read_ns").alias("read_ns"))
+    consumer = ["consumer"] if "consumer" in polls.columns else []
+    observed = polls.groupBy("run", *consumer, "producer", "seq").agg(F.min("read_ns").alias("read_ns"))
     return (
         inside.join(observed, on=["run", "producer", "seq"], how="inner")
         .withColumn("value", F.floor((F.col("read_ns") - F.col("due_ns")) / 1000).cast("double"))
