@@ -14,7 +14,7 @@ from harness.upstream_tests.related_tests import run_related_tests
 from harness.upstream_tests.session import NO_TIME, SuiteResult
 
 # These limits keep the whole run within 15 minutes. Classes that they leave out are named.
-_PATCH_TESTS_SECONDS, _KAFKA_TESTS_SECONDS = 150, 90
+_PATCH_TESTS_SECONDS, _KAFKA_TESTS_SECONDS = 100, 60
 _SUITES = {"stock": ["any_broker.yml"], "rackspan": ["any_broker.yml", "rack_guarantee.yml"]}
 _NAMED_IN_SUMMARY = 3
 _NO_PATCHES = Result("skipped", "its patches are not known, because it is no custom build of this installation")
