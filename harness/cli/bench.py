@@ -159,7 +159,8 @@ def _announce(chosen: Campaign, progress: ConsoleProgress, cores: int, *, in_det
         total += _expected_seconds(part)
         if isinstance(part, Workload) and part not in chosen.parts[:number]:
             forecast.schedule_seconds(part)
-            other_build.require_built(part)
+            if in_detail:  # In a real run, a part without its build fails and stops no other part.
+                other_build.require_built(part)
             progress.note(forecast.announcement(part, chosen.parts.count(part)))
             for line in filter(None, [part.about, described(part), part.scale] if in_detail else [part.scale]):
                 progress.note(line)
