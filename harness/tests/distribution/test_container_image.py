@@ -106,7 +106,7 @@ def test_a_container_without_variables_is_a_node_that_keeps_its_records(engine: 
     with started(engine, image, SMALL) as node:
         wait_healthy(node)
         assert (
-            printed(node, "id -u; ps -o user= -p 1; ps -o args= -p 1 | grep -o kafka.Kafka")
+            printed(node, "id -u; ps -o user= -p 1; ps -o args= --ppid 1 | grep -o kafka.Kafka")
             == "1000\nappuser\nkafka.Kafka\n"
         )
         run(node, f"echo kept | {kafka.format('producer')}")
@@ -169,7 +169,7 @@ def test_a_restarted_node_on_volume_roots_becomes_ready(engine: Any, image: str,
         is_ready = node.exec_run(READINESS).exit_code == 0
         assert not is_ready or node.logs().count(b"This node is ready") == 2
         wait_ready(node)
-        assert printed(node, "head -c 2 /tmp/kafka/readiness") == "1 "
+        assert "kafka.Kafka" in printed(node, "read -r pid _ < /tmp/kafka/readiness; ps -o args= -p $pid")
 
 
 def test_java_has_the_modules_for_kerberos_ldap_and_jmx(engine: Any, image: str) -> None:

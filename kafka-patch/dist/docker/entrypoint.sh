@@ -7,6 +7,25 @@
 # Environment: CLUSTER_ID; KAFKA_...; what kafka-run-class.sh reads; and the folders RACKSPAN_SETTINGS, RACKSPAN_MOUNTED, RACKSPAN_SECRETS
 # and RACKSPAN_DATA in place of the image's.
 set -euo pipefail
+
+# supervise COMMAND: runs it as a child, passes signals on to it, and ends with its exit code. Bash reaps every other
+# child meanwhile. The first process of a container inherits all orphans, and a JVM would keep them as zombies.
+supervise() {
+  local name code signalled=yes
+  for name in HUP INT QUIT TERM USR1 USR2; do
+    # shellcheck disable=SC2064 # The name is meant to expand now.
+    trap "signalled=yes; [ -n \"\${!:-}\" ] || exit $((128 + $(kill -l $name))); kill -s $name \$! 2> /dev/null || true" $name
+  done
+  # A background command would ignore these two signals, and have no input.
+  (trap - INT QUIT && exec "$@") <&0 &
+  while [ -n "$signalled" ]; do # a signal interrupts the wait
+    signalled='' code=0
+    wait $! || code=$?
+  done
+  exit "$code"
+}
+
+if [ $$ -eq 1 ]; then supervise "$BASH" "$0" "$@"; fi
 if [ $# -gt 0 ] && [ "$1" != rescue ]; then exec "$@"; fi
 
 here=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")" && pwd -P)
@@ -19,7 +38,7 @@ secrets=${RACKSPAN_SECRETS:-/etc/kafka/secrets}
 data=${RACKSPAN_DATA:-/var/lib/kafka/data}
 TRIAL=Tdz3cQn2QO2BkcVmYh0f5w # the cluster id of a node that is a cluster by itself, where none is given
 umask 007                    # the group may use the data, for example after a restart under another user id
-trap 'exit 143' TERM         # the first process of a container has no other way to end by it; the server has its own
+trap 'exit 143' TERM         # lets a running step, such as formatting, finish first
 
 # refuse CODE TEXT: ends with one error.
 refuse() {
@@ -111,7 +130,7 @@ if [ -n "${KAFKA_JMX_PORT:-}" ]; then export JMX_PORT=$KAFKA_JMX_PORT; fi
 unset KAFKA_JMX_PORT # or it would become the setting jmx.port
 jmx_host=${KAFKA_JMX_HOSTNAME:-}
 if [ -z "$jmx_host" ] && [ -n "${JMX_PORT:-}" ] && [[ "${KAFKA_JMX_OPTS:-} ${KAFKA_OPTS:-}" != *-Djava.rmi.server.hostname=* ]]; then
-  read -r jmx_host _ < <(hostname -i 2> /dev/null) || true # the container's first address, as in the official image
+  read -r jmx_host _ <<< "$(hostname -i 2> /dev/null)" # the container's first address, as in the official image
 fi
 if [ -n "$jmx_host" ]; then export KAFKA_OPTS="-Djava.rmi.server.hostname=$jmx_host ${KAFKA_OPTS:-}"; fi
 

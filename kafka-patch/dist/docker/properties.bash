@@ -7,6 +7,6 @@ property() {
   # shellcheck disable=SC2162 # Backslashes continue lines and escape characters in a properties file too.
   while read line; do
     if [[ $line =~ $pattern ]]; then value=${BASH_REMATCH[2]}; fi
-  done < <(tr -d '\r' < "$1" | grep -v '^[[:space:]]*[#!]')
+  done <<< "$(tr -d '\r' < "$1" | grep -v '^[[:space:]]*[#!]')" # Process substitution could leave an orphan.
   echo "$value"
 }
