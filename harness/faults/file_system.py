@@ -6,7 +6,7 @@ import shutil
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager, contextmanager, suppress
 from pathlib import Path
 
 from harness.cluster.disk_image import BYTES, DiskImage, FileSystem, images, obstacle
@@ -20,6 +20,7 @@ from harness.faults.process import heal, reported
 from harness.hosts.host import ProcessState
 
 _RESERVE_BYTES, _RESERVE_SHARE = 1024**3, 0.02  # the defaults of log.dir.reserve.bytes and log.dir.reserve.percent
+_SMALLEST_RESERVE = 16 * 1024**2
 _STALL_SECONDS, _GAP_SECONDS = 1.2, 0.8
 
 
@@ -90,8 +91,14 @@ def disk_slowed(
 
 
 def reserve_of(disk: DiskImage) -> int:
-    """Returns the bytes that a broker with default settings keeps free on this disk from level 3."""
-    return min(_RESERVE_BYTES, int(_RESERVE_SHARE * shutil.disk_usage(disk.directory).total))
+    """Returns the bytes that a broker with default settings keeps free on this disk from level 3, given its logs."""
+    stored = 0
+    for segment in disk.directory.glob("*/*.log"):
+        if not segment.parent.name.startswith("__cluster_metadata-"):
+            with suppress(FileNotFoundError):  # The broker has just deleted it.
+                stored += segment.stat().st_size
+    share = int(_RESERVE_SHARE * shutil.disk_usage(disk.directory).total)
+    return min(_RESERVE_BYTES, share, max(_SMALLEST_RESERVE, stored))
 
 
 def disk_low(

@@ -151,11 +151,12 @@ class FullDisk(RackTest):
             (disk,) = disks_of(kafka.kafka, "a1")
             self.topics(kafka).create("bulk", [[1]] * 8)
             disk.leave_free(_BYTES // 2)
-            room = shutil.disk_usage(disk.directory).free - reserve_of(disk)
+            free = shutil.disk_usage(disk.directory).free
             bulk = [BulkProducer(kafka.bootstrap, "bulk", partition, _RECORD_BYTES) for partition in range(8)]
 
             def is_filled() -> bool | Pending:
                 written = _RECORD_BYTES * sum(producer.acknowledged for producer in bulk)
+                room = free - reserve_of(disk)
                 return written > 0.97 * room or Pending(f"{written} of {room} bytes")
 
             with ExitStack() as load:

@@ -86,7 +86,7 @@ final class FullDiskTest extends StalledFollowerTest {
             disk.setFree(RESERVE - 1);
             PartitionResponse rejected = LeaderFixture.now(broker.produce(acks));
             assertEquals(NOT_ENOUGH_REPLICAS, rejected.error);
-            assertTrue(rejected.errorMessage.contains("disk is full"), rejected.errorMessage);
+            assertTrue(rejected.errorMessage.matches(".*disk is full.*log.dir.reserve.bytes.*"), rejected.errorMessage);
             assertEquals(1, broker.logEnd());
             disk.setFree(2 * RESERVE);
             broker.produce(acks);

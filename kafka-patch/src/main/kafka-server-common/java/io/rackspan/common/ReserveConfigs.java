@@ -10,20 +10,21 @@ public final class ReserveConfigs {
     public static final String RESERVE_BYTES = "log.dir.reserve.bytes";
     public static final String RESERVE_PERCENT = "log.dir.reserve.percent";
 
-    /** Several batches of the default maximum size must fit into a reserve. */
-    private static final long MIN_BYTES = 16L << 20;
+    private static final String UNLESS_SET = " While neither is set, the reserve is also at most the size of the " +
+        "broker's logs on that file system, or 16 MiB if they are smaller.";
 
     public static final ConfigDef CONFIG_DEF = new ConfigDef()
         .define(RESERVE_ENABLE, ConfigDef.Type.BOOLEAN, true, ConfigDef.Importance.MEDIUM,
             "Whether the broker keeps a reserve of free space in each log directory. Below it, the broker rejects " +
             "writes with a retriable error instead of running out of space and taking the directory offline. " +
             "It applies from level 3 of <code>rackspan.version</code>.")
-        .define(RESERVE_BYTES, ConfigDef.Type.LONG, 1073741824, ConfigDef.Range.atLeast(MIN_BYTES),
+        .define(RESERVE_BYTES, ConfigDef.Type.LONG, ReserveRule.DEFAULT.bytes(),
+            ConfigDef.Range.atLeast(ReserveRule.MIN_BYTES), ConfigDef.Importance.LOW,
+            "The size of the reserve, unless <code>" + RESERVE_PERCENT + "</code> gives a smaller one." + UNLESS_SET)
+        .define(RESERVE_PERCENT, ConfigDef.Type.INT, ReserveRule.DEFAULT.percent(), ConfigDef.Range.between(1, 50),
             ConfigDef.Importance.LOW,
-            "The size of the reserve, unless <code>" + RESERVE_PERCENT + "</code> gives a smaller one.")
-        .define(RESERVE_PERCENT, ConfigDef.Type.INT, 2, ConfigDef.Range.between(1, 50), ConfigDef.Importance.LOW,
             "The size of the reserve as a share of the file system, unless <code>" + RESERVE_BYTES +
-            "</code> gives a smaller one.");
+            "</code> gives a smaller one." + UNLESS_SET);
 
     private ReserveConfigs() {
     }

@@ -7,6 +7,7 @@ import org.apache.kafka.storage.internals.log.DirectorySpace;
 import org.apache.kafka.storage.internals.log.DirectorySpace.Use;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
+import io.rackspan.common.ReserveConfigs;
 import io.rackspan.metadata.InternalTopics;
 
 /** Applies the {@link DirectorySpace} of a log to the appends of leaders and followers. */
@@ -20,7 +21,8 @@ public final class DiskReserve {
         private static final long serialVersionUID = 1L;
 
         DiskFull() {
-            super("The leader's disk is full. Writes resume when space is freed, or when a replica with room leads.");
+            super("The leader's disk is full: only its reserve (" + ReserveConfigs.RESERVE_BYTES + ") is left. Writes "
+                + "resume when space is freed on that volume, or when a replica with room leads.");
         }
     }
 

@@ -22,9 +22,6 @@ import io.rackspan.common.ReserveConfigs;
 import io.rackspan.failover.LowSpace;
 import io.rackspan.metadata.RackRules;
 
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-
 import java.io.File;
 import java.util.HashMap;
 import java.util.List;
@@ -36,14 +33,14 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Measures the free space of a broker's log directories, and reports it in the log, in metrics and in heartbeats. It
  * does not share the thread of {@link DirectoryWatch}, because a measurement can hang with its disk.
  */
 public final class SpaceWatch implements MetadataPublisher {
-
-    private static final Logger LOG = LoggerFactory.getLogger(SpaceWatch.class);
 
     private static final int CHECK_MS = 250;
     private static final String FULL = "LogDirectoryFull";
@@ -57,7 +54,8 @@ public final class SpaceWatch implements MetadataPublisher {
     private final Iterable<UnifiedLog> logs;
     private final Map<String, DirectorySpace> spaces = new TreeMap<>();
     private final Map<String, XfsPreallocation> preallocations = new HashMap<>();
-    private final Map<String, Set<Use>> logged = new HashMap<>();
+    private final Map<String, Volume> volumes = new HashMap<>();
+    private final Map<String, SpaceLog> spaceLogs = new HashMap<>();
     private final KafkaMetricsGroup metrics = new KafkaMetricsGroup("kafka.log", "LogManager");
     private final ScheduledExecutorService timer =
         Executors.newSingleThreadScheduledExecutor(ThreadUtils.createThreadFactory("space-watch", true));
@@ -69,14 +67,25 @@ public final class SpaceWatch implements MetadataPublisher {
      */
     public SpaceWatch(int brokerId, List<String> logDirs, AbstractConfig config, Supplier<RackRules> rules,
                       Function<String, Uuid> directoryId, Iterable<UnifiedLog> logs) {
+        this(brokerId, logDirs.stream().map(File::new).collect(Collectors.toMap(Function.identity(), Volume::of,
+            (first, same) -> first)), config, rules, directoryId, logs);
+    }
+
+    SpaceWatch(int brokerId, Map<File, Volume> directories, AbstractConfig config, Supplier<RackRules> rules,
+               Function<String, Uuid> directoryId, Iterable<UnifiedLog> logs) {
         this.logs = logs;
         this.brokerId = brokerId;
         this.config = config;
         this.rules = rules;
         this.directoryId = directoryId;
-        logDirs.stream().map(File::new).forEach(directory ->
-            spaces.put(directory.getAbsolutePath(), DirectorySpace.watch(directory, this::settings)));
-        spaces.forEach((path, space) -> preallocations.put(path, new XfsPreallocation(new File(path), space)));
+        directories.forEach((directory, volume) -> {
+            String path = directory.getAbsolutePath();
+            volumes.put(path, volume);
+            spaceLogs.put(path, new SpaceLog(path, volume.type()));
+            spaces.put(path, DirectorySpace.watch(directory, this::settings,
+                () -> sizesSet().isEmpty() ? storedBytes(path) : DirectorySpace.FULL_RESERVE));
+            preallocations.put(path, new XfsPreallocation(directory, spaces.get(path)));
+        });
     }
 
     private DirectorySpace.Settings settings() {
@@ -90,29 +99,36 @@ public final class SpaceWatch implements MetadataPublisher {
         return current == null ? 0 : current.level();
     }
 
-    private void check() {
-        spaces.forEach((path, space) -> {
-            space.measure();
-            preallocations.get(path).releaseIfShort(logs);
-            State now = space.state();
-            if (!now.stopped().equals(logged.getOrDefault(path, Set.of()))) {
-                logged.put(path, now.stopped());
-                log(path, now);
-            }
-        });
+    /** The names of the sizes that the operator has set, in a file or dynamically. */
+    private Set<String> sizesSet() {
+        return Stream.of(ReserveConfigs.RESERVE_BYTES, ReserveConfigs.RESERVE_PERCENT)
+            .filter(config.originals()::containsKey).collect(Collectors.toSet());
     }
 
-    private static void log(String path, State state) {
-        if (state.stopped().isEmpty()) {
-            LOG.info("Log directory {} accepts writes again. It has {} bytes free.", path, state.freeBytes());
-            return;
+    /** Counts the whole volume, because a directory with a smaller reserve would use up that of its neighbours. */
+    private long storedBytes(String path) {
+        Volume volume = volumes.get(path);
+        long bytes = 0;
+        for (UnifiedLog log : logs) {
+            if (volume.equals(volumes.get(log.parentDir()))) {
+                bytes += log.size();
+            }
         }
-        String effect = state.stopped().contains(Use.INTERNAL) ? "rejects all writes and copies no records"
-            : state.stopped().contains(Use.COPY) ? "rejects clients' writes and copies only internal topics"
-            : "rejects clients' writes";
-        LOG.warn("Log directory {} is full: it has {} bytes free and a reserve of {}. The broker {} until space is "
-            + "freed. Enlarge the volume, or delete records with Kafka's tools. Do not delete segment files.", path,
-            state.freeBytes(), state.reserveBytes(), effect);
+        return bytes;
+    }
+
+    /** An exception must not end the timer, because only it lets a full directory accept writes again. */
+    void check() {
+        spaces.forEach((path, space) -> {
+            SpaceLog log = spaceLogs.get(path);
+            try {
+                log.settings(settings(), sizesSet(), space.measure().totalBytes());
+                preallocations.get(path).releaseIfShort(logs);
+                log.measured(space.state(), () -> storedBytes(path));
+            } catch (RuntimeException e) {
+                log.failed(e);
+            }
+        });
     }
 
     /** Adds the directories with little space if the request is a heartbeat, from level 1. */
@@ -147,12 +163,8 @@ public final class SpaceWatch implements MetadataPublisher {
         space.measure();
         Map<String, String> tags = DirectoryWatch.tags(path);
         metrics.newGauge(FULL, () -> space.state().stopped().contains(Use.CLIENT) ? 1 : 0, tags);
-        metrics.newGauge(WRITABLE, () -> writableBytes(space.state()), tags);
+        metrics.newGauge(WRITABLE, space::writableBytes, tags);
         metrics.newGauge(TOTAL, () -> space.state().totalBytes(), tags);
-    }
-
-    private static long writableBytes(State state) {
-        return Math.max(0, state.freeBytes() - (state.isEnforced() ? state.reserveBytes() : 0));
     }
 
     @Override

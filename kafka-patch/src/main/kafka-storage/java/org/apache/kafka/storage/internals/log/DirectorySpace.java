@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package org.apache.kafka.storage.internals.log;
 
+import io.rackspan.common.ReserveRule;
+
 import java.io.File;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -29,10 +32,13 @@ public final class DirectorySpace implements AutoCloseable {
         }
     }
 
-    /** The reserve is the lesser of the two sizes. It is measured and reported even if it is not enforced. */
+    /** The sizes of a {@link ReserveRule}. The reserve is measured and reported even if it is not enforced. */
     public record Settings(boolean isEnforced, long bytes, int percent) { }
 
-    /** The result of a measurement. A file system that does not tell its size has no reserve. */
+    /**
+     * The result of a measurement. A file system that does not tell its size has no reserve. One that has room for
+     * twice the largest reserve shows that one.
+     */
     public record State(boolean isEnforced, long freeBytes, long totalBytes, long reserveBytes, Set<Use> stopped) {
 
         /** The free space below which this kind of write stops. */
@@ -56,24 +62,39 @@ public final class DirectorySpace implements AutoCloseable {
         }
     }
 
+    /** A size of the logs with which the reserve has its full size. */
+    public static final long FULL_RESERVE = Long.MAX_VALUE;
+
     /** Static, because a log, its cleaner and its fetcher share no object. */
     private static final Map<String, DirectorySpace> WATCHED = new ConcurrentHashMap<>();
 
     private final File directory;
     private final Supplier<Settings> settings;
+    private final LongSupplier storedBytes;
     private final AtomicLong unmeasuredBytes = new AtomicLong();
+    private volatile long writableBytes;
 
     /** The first write causes a measurement, because it exceeds a step of 0. */
     private volatile State state = new State(true, 0, 0, 0, Set.of());
 
-    private DirectorySpace(File directory, Supplier<Settings> settings) {
+    private DirectorySpace(File directory, Supplier<Settings> settings, LongSupplier storedBytes) {
         this.directory = directory;
         this.settings = settings;
+        this.storedBytes = storedBytes;
     }
 
-    /** Limits the writes to a directory until the result is closed. Call {@link #measure} at intervals. */
+    /** Watches a directory whose reserve does not depend on its logs. */
     public static DirectorySpace watch(File directory, Supplier<Settings> settings) {
-        DirectorySpace space = new DirectorySpace(directory, settings);
+        return watch(directory, settings, () -> FULL_RESERVE);
+    }
+
+    /**
+     * Limits the writes to a directory until the result is closed. Call {@link #measure} at intervals.
+     *
+     * @param storedBytes returns the size of the broker's logs on the directory's volume, or {@link #FULL_RESERVE}
+     */
+    public static DirectorySpace watch(File directory, Supplier<Settings> settings, LongSupplier storedBytes) {
+        DirectorySpace space = new DirectorySpace(directory, settings, storedBytes);
         WATCHED.put(directory.getAbsolutePath(), space);
         return space;
     }
@@ -93,6 +114,11 @@ public final class DirectorySpace implements AutoCloseable {
         return state;
     }
 
+    /** The bytes that clients could still write at the last measurement. */
+    public long writableBytes() {
+        return writableBytes;
+    }
+
     /** True if the bytes may be appended now. A full load uses up a small reserve sooner than a timer would notice. */
     public boolean admits(Use use, int bytes) {
         State now = state;
@@ -108,14 +134,19 @@ public final class DirectorySpace implements AutoCloseable {
         return !now.stopped.contains(use);
     }
 
-    /** Asks the file system for its free space. Appends that are in progress count as written. */
+    /**
+     * Asks the file system for its free space. Appends that are in progress count as written. The logs are added up
+     * only while space is short, because that takes their locks. The caller must not hold the lock of a log.
+     */
     public synchronized State measure() {
         unmeasuredBytes.set(0);
         Settings wanted = settings.get();
         long pendingBytes = DirectoryAppends.pendingBytes(directory.getAbsolutePath());
         long freeBytes = Math.max(0, directory.getUsableSpace() - pendingBytes);
         long totalBytes = directory.getTotalSpace();
-        long reserveBytes = Math.min(wanted.bytes, totalBytes / 100 * wanted.percent);
+        ReserveRule rule = new ReserveRule(wanted.bytes, wanted.percent, false);
+        long stored = freeBytes < 2 * rule.maxBytes(totalBytes) ? storedBytes.getAsLong() : FULL_RESERVE;
+        long reserveBytes = rule.reserveBytes(totalBytes, stored);
         Set<Use> stopped = EnumSet.noneOf(Use.class);
         State next = new State(wanted.isEnforced && reserveBytes > 0, freeBytes, totalBytes, reserveBytes, stopped);
         for (Use use : Use.values()) {
@@ -123,6 +154,7 @@ public final class DirectorySpace implements AutoCloseable {
                 stopped.add(use);
             }
         }
+        writableBytes = next.isEnforced ? rule.writableBytes(totalBytes, freeBytes, stored) : freeBytes;
         state = next;
         return next;
     }
