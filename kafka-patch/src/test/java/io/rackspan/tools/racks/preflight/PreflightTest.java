@@ -123,7 +123,7 @@ final class PreflightTest {
     void rejectedLevelIsTheVerdictEvenIfNoWriteIsAffected() throws Exception {
         ClusterView view = topicsInOneRack();
         CapturedOutput.Command command = output -> new PreflightReport(view, view, view.topics().values(), output)
-            .printLevel(new LevelCheck((short) 2, (short) 1, Verdict.NO, PRODUCERS));
+            .printLevel(new LevelCheck((short) 2, (short) 1, Verdict.NO, PRODUCERS), PlannedReserves.NONE);
         assertEquals(new CapturedOutput(1, "The controller would reject level 1.\nCause: " + PRODUCERS + "\n"),
             CapturedOutput.of(false, command));
         assertEquals("no", CapturedOutput.of(true, command).json().at("/levelChange/accepted").asText());

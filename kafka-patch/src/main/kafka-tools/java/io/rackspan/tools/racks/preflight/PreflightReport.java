@@ -36,6 +36,7 @@ public final class PreflightReport {
     private final Verdict writes;
     private final Output output;
     private final Map<String, Object> fields = new LinkedHashMap<>();
+    private PlannedReserves reserves = PlannedReserves.NONE;
 
     /** @param planned the same cluster after the change */
     public PreflightReport(ClusterView view, ClusterView planned, Collection<Topic> topics, Output output) {
@@ -66,8 +67,10 @@ public final class PreflightReport {
         return print(writes, withTopics(new Report(output, effectOnWrites())));
     }
 
-    int printLevel(LevelCheck check) {
+    int printLevel(LevelCheck check, PlannedReserves planned) {
         addField(check);
+        reserves = planned;
+        fields.put("lowDirectories", reserves.document());
         String level = "level " + check.to;
         String verdict = switch (check.accepted) {
             case YES -> (check.from == check.to ? "The cluster is at " + level + " already. "
@@ -76,7 +79,8 @@ public final class PreflightReport {
             case UNKNOWN -> "It is unknown whether the controller would accept " + level + ". " + effectOnWrites();
         };
         Report report = withTopics(withCause(new Report(output, verdict), check.reasons));
-        Verdict answer = writes.and(check.accepted);
+        reserves.addTo(report);
+        Verdict answer = writes.and(check.accepted).and(Verdict.of(reserves.full().isEmpty()));
         if (answer == Verdict.YES && check.from != check.to) {
             report.next("Change the level.", output.kafkaCommand("kafka-features.sh",
                 check.to > check.from ? "upgrade" : "downgrade", "--feature",
@@ -150,11 +154,14 @@ public final class PreflightReport {
 
     private String effectOnWrites() {
         String all = Report.count(changes.size(), "topic");
+        String disks = reserves.full().isEmpty() ? ""
+            : "It would stop writes on " + Report.count(reserves.full().size(), "full disk") + ".";
         if (writes == Verdict.YES) {
-            return "No partition of " + all + " would begin to reject writes.";
+            return disks.isEmpty() ? "No partition of " + all + " would begin to reject writes." : disks;
         }
         long affected = changes.stream().filter(change -> change.answer != Verdict.YES).count();
-        return affected + " of " + all + (writes == Verdict.NO ? " would" : " might") + " begin to reject writes.";
+        return (affected + " of " + all + (writes == Verdict.NO ? " would" : " might") + " begin to reject writes. "
+            + disks).trim();
     }
 
     private static Report withCause(Report report, String reasons) {
@@ -194,7 +201,7 @@ public final class PreflightReport {
         if (output.isJson()) {
             Map<String, Object> document = Output.document("preflight", answer);
             document.putAll(fields);
-            document.put("topics", changes.stream().map(PreflightReport::document).toList());
+            document.put("topics", changes.stream().map(this::document).toList());
             output.json(document);
         } else {
             report.print();
@@ -202,11 +209,11 @@ public final class PreflightReport {
         return answer.exitCode();
     }
 
-    private static Map<String, Object> document(Change change) {
+    private Map<String, Object> document(Change change) {
         Map<String, Object> found = new LinkedHashMap<>();
         found.put("topic", change.topic.name());
         found.put("partitions", change.topic.partitions().size());
-        found.put("answer", change.answer);
+        found.put("answer", change.answer.and(reserves.acceptsWrites(change.topic)));
         found.put("refusingNow", change.rejecting);
         found.put("refusingMore", change.worse.stream().map(p ->
             Map.of("partition", p.partition(), "refusal", String.valueOf(p.refusal()), "reason", p.reason())).toList());

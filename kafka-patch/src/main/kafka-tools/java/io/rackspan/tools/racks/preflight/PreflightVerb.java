@@ -6,6 +6,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
+import io.rackspan.common.RackspanVersion;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.Verdict;
 import io.rackspan.tools.racks.common.PlannedSettings;
@@ -100,7 +101,18 @@ public final class PreflightVerb implements Verb {
             return report.printSettings();
         }
         LevelCheck check = check(call.admin(), level.shortValue());
-        return toStock ? report.printToStock(check, stockSettings(call, view)) : report.printLevel(check);
+        return toStock ? report.printToStock(check, stockSettings(call, view))
+            : report.printLevel(check, reserves(call, view, check));
+    }
+
+    private static PlannedReserves reserves(Invocation call, ClusterView view, LevelCheck check)
+            throws ExecutionException, InterruptedException {
+        if (RackspanVersion.hasDiskReserve(check.from()) || !RackspanVersion.hasDiskReserve(check.to())) {
+            return PlannedReserves.NONE;
+        }
+        List<Integer> responding = view.brokers().keySet().stream()
+            .filter(id -> view.isAlive(id) && !call.output().reach().silent().contains(id)).toList();
+        return PlannedReserves.read(call.admin(), responding).holding(call.list("topic"));
     }
 
     private static StockSettings stockSettings(Invocation call, ClusterView view)
