@@ -55,12 +55,12 @@ final class BrokerParts implements AutoCloseable {
     final List<Throwable> faults = new CopyOnWriteArrayList<>();
     final ReplicaManager replicas;
     final BrokerMetadataPublisher publisher;
+    final QuotaFactory.QuotaManagers quotas;
 
     private final Metrics metrics = new Metrics();
     private final File root = org.apache.kafka.test.TestUtils.tempDirectory();
     private final List<File> logDirs = List.of(new File(root, "disk1"), new File(root, "disk2"));
     private final LogManager logs;
-    private final QuotaFactory.QuotaManagers quotas;
     private boolean diskFailed = false;
 
     BrokerParts(Map<String, String> overrides) throws Exception {

@@ -2,6 +2,7 @@
 package io.rackspan.cluster;
 
 import kafka.cluster.Partition;
+import kafka.server.QuotaFactory.QuotaManagers;
 import kafka.server.ReplicaManager;
 import kafka.utils.TestUtils;
 
@@ -121,6 +122,10 @@ final class LeaderFixture implements AutoCloseable {
         records.add(partitionRecord(topicId, 0, replicaIds));
         topicConfig.forEach((name, value) -> records.add(config(ConfigResource.Type.TOPIC, TOPIC, name, value)));
         return publishing(records.toArray(ApiMessage[]::new));
+    }
+
+    QuotaManagers quotas() {
+        return parts.quotas;
     }
 
     Partition partition() {
