@@ -14,6 +14,7 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.common.ReserveConfigs;
+import io.rackspan.common.ReserveRule;
 import io.rackspan.metadata.RackRules;
 
 import org.junit.jupiter.api.AfterEach;
@@ -167,7 +168,7 @@ final class SpaceWatchTest {
         free[0] = 5000L * MB;
         start(Map.of());
         data.fill(Use.CLIENT, MB);
-        assertEquals(1L << 30, free[0], 40 * MB);
+        assertEquals(ReserveRule.DEFAULT.maxBytes(TOTAL), free[0], 40 * MB);
     }
 
     @Test
@@ -216,14 +217,14 @@ final class SpaceWatchTest {
         free[0] = 899L * MB;
         start(Map.of(name, value));
         assertFalse(data.append(Use.CLIENT, 1));
-        assertEquals(List.of(), logged("no effect"));
+        assertEquals(List.of(), logged("is smaller than"));
     }
 
     @ParameterizedTest
     @CsvSource({RESERVE_BYTES + ",5000000000", RESERVE_PERCENT + ",10"})
     void sizeThatTheOtherDefaultOverrulesIsLogged(String name, String value) {
         start(Map.of(name, value));
-        assertEquals(1, logged(name + "=" + value + " has no effect").size());
+        assertEquals(1, logged("is smaller than " + name + "=" + value).size());
     }
 
     @ParameterizedTest

@@ -18,11 +18,10 @@ public final class ReserveConfigs {
             "Whether the broker keeps a reserve of free space in each log directory. Below it, the broker rejects " +
             "writes with a retriable error instead of running out of space and taking the directory offline. " +
             "It applies from level 3 of <code>rackspan.version</code>.")
-        .define(RESERVE_BYTES, ConfigDef.Type.LONG, ReserveRule.DEFAULT.bytes(),
-            ConfigDef.Range.atLeast(ReserveRule.MIN_BYTES), ConfigDef.Importance.LOW,
-            "The size of the reserve, unless <code>" + RESERVE_PERCENT + "</code> gives a smaller one." + UNLESS_SET)
-        .define(RESERVE_PERCENT, ConfigDef.Type.INT, ReserveRule.DEFAULT.percent(), ConfigDef.Range.between(1, 50),
+        .define(RESERVE_BYTES, ConfigDef.Type.LONG, 1073741824, ConfigDef.Range.atLeast(ReserveRule.MIN_BYTES),
             ConfigDef.Importance.LOW,
+            "The size of the reserve, unless <code>" + RESERVE_PERCENT + "</code> gives a smaller one." + UNLESS_SET)
+        .define(RESERVE_PERCENT, ConfigDef.Type.INT, 2, ConfigDef.Range.between(1, 50), ConfigDef.Importance.LOW,
             "The size of the reserve as a share of the file system, unless <code>" + RESERVE_BYTES +
             "</code> gives a smaller one." + UNLESS_SET);
 

@@ -14,7 +14,9 @@ public record ReserveRule(long bytes, int percent, boolean isFixed) {
     /** Several batches of the default maximum size must fit into a reserve. */
     public static final long MIN_BYTES = 16L << 20;
 
-    public static final ReserveRule DEFAULT = new ReserveRule(1L << 30, 2, false);
+    public static final ReserveRule DEFAULT = new ReserveRule(
+        (Long) ReserveConfigs.CONFIG_DEF.defaultValues().get(ReserveConfigs.RESERVE_BYTES),
+        (Integer) ReserveConfigs.CONFIG_DEF.defaultValues().get(ReserveConfigs.RESERVE_PERCENT), false);
 
     /** The size that the reserve of a volume cannot exceed. */
     public long maxBytes(long totalBytes) {

@@ -51,8 +51,8 @@ final class SpaceLog {
         wasEnforced = settings.isEnforced();
         String now = settings.isEnforced() && totalBytes > 0 ? overruled(settings, set, totalBytes) : "";
         if (!now.isEmpty() && !now.equals(overruled)) {
-            LOG.warn("{} has no effect on log directory {}, because the lesser of {} and {} applies. Set both.", now,
-                path, RESERVE_BYTES, RESERVE_PERCENT);
+            LOG.warn("The reserve of log directory {} is smaller than {}, because the lesser of {} and {} applies. "
+                + "Set both.", path, now, RESERVE_BYTES, RESERVE_PERCENT);
         }
         overruled = now;
     }
