@@ -8,6 +8,7 @@ import org.apache.kafka.common.utils.MockTime;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import java.io.IOException;
@@ -100,6 +101,79 @@ class RollerTest implements Roller.Kubernetes, Roller.Kafka {
         assertEquals(List.of(), evicted);
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"ABSENT", "STARTING", "UNREADY"})
+    void failingUpdatedBrokerKeepsTheChangeFromARecoveringOne(State state) throws InterruptedException {
+        List.of(0, 1, 2).forEach(id -> set(id, false, State.READY));
+        set(100, false, state);
+        set(200, true, State.STARTING);
+        assertEquals("Waiting for pod-100 before replacing pod-200.", stepTwice());
+        assertNothingStopped();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 2", "1, 200", "100, 2"})
+    void failingUpdatedPodKeepsTheChangeFromBothRoles(int updated, int slow) throws InterruptedException {
+        set(updated, false, State.STARTING);
+        set(slow, true, State.STARTING);
+        stepTwice();
+        assertNothingStopped();
+    }
+
+    @Test
+    void untriedChangeReachesOnlyTheYoungestStalledPod() throws InterruptedException {
+        List.of(100, 101, 200).forEach(id -> set(id, true, State.STARTING, 0, false));
+        set(101, true, State.STARTING, 1, true);
+        stepTwice();
+        set(101, false, State.STARTING, 2, true);
+        stepTwice();
+        assertEquals(List.of(101), deleted);
+        set(101, false, State.READY, 2, true);
+        roller.step();
+        assertEquals(List.of(101, 100, 200), deleted);
+    }
+
+    @Test
+    void rollbackRepairsTheBrokenPodWhileAnOlderOneRecovers() throws InterruptedException {
+        NODES.forEach(id -> set(id, false, State.READY, 0, false));
+        set(200, false, State.STARTING, 0, true);
+        set(100, true, State.STARTING, 1, true);
+        stepTwice();
+        assertEquals(List.of(100), deleted);
+    }
+
+    @Test
+    void controllersOfADownClusterAreReplacedUnlessAnUpdatedOneHasFailed() throws InterruptedException {
+        NODES.forEach(id -> set(id, true, State.STARTING, 0, true));
+        set(1, false, State.STARTING, 1, true);
+        stepTwice();
+        assertNothingStopped();
+        set(1, false, State.STARTING, 1, false);
+        roller.step();
+        assertEquals(List.of(0, 2), deleted);
+    }
+
+    @Test
+    void downClusterIsRepairedControllersFirst() throws InterruptedException {
+        NODES.forEach(id -> set(id, true, State.STARTING, id, true));
+        roller.step();
+        time.sleep(Roller.STALLED_MS);
+        for (List<Integer> batch : List.of(List.of(2, 1, 0), List.of(200), List.of(101, 100))) {
+            roller.step();
+            assertEquals(batch, deleted);
+            batch.forEach(id -> set(id, false, State.READY));
+            deleted.clear();
+        }
+        assertEquals(Roller.UP_TO_DATE, roller.step());
+    }
+
+    @Test
+    void brokersWithoutQuorumDoNotDelayTheRepairOfAController() throws InterruptedException {
+        NODES.forEach(id -> set(id, id < 100, id == 0 ? State.READY : State.STARTING));
+        stepTwice();
+        assertEquals(List.of(1), deleted);
+    }
+
     @Test
     void podOfARestartedKubeletIsNotDeleted() throws InterruptedException {
         notOkToStop.addAll(NODES);
@@ -142,6 +216,10 @@ class RollerTest implements Roller.Kubernetes, Roller.Kafka {
 
     private void set(int id, boolean outdated, State state) {
         pods.put(id, new Pod("pod-" + id, "uid-" + id, id, id < 100, outdated, state));
+    }
+
+    private void set(int id, boolean outdated, State state, long createdMs, boolean hasFailed) {
+        pods.put(id, new Pod("pod-" + id, "uid-" + id, id, id < 100, outdated, state, createdMs, hasFailed));
     }
 
     private String stepTwice() throws InterruptedException {

@@ -30,10 +30,16 @@ class WorkloadTest {
               status: {observedGeneration: 2, updateRevision: old}
             """), YAML.readTree("""
             items:
-            - metadata: {name: a-100, uid: u, labels: {controller-revision-hash: old}}
-              status: {conditions: [{type: PodScheduled, status: "False"}, {type: Ready, status: "True"}]}
+            - metadata:
+                {name: a-100, uid: u, creationTimestamp: "1970-01-01T00:00:07Z", labels: {controller-revision-hash: o}}
+              status:
+                conditions: [{type: PodScheduled, status: "False"}, {type: Ready, status: "True"}]
+                containerStatuses: [{name: kafka, restartCount: 0, state: {running: {}}}]
             - metadata: {name: a-101, uid: v, labels: {controller-revision-hash: new}}
-              status: {containerStatuses: [{name: sidecar, started: false}, {name: kafka, started: true}]}
+              status:
+                containerStatuses:
+                - {name: sidecar, started: false}
+                - {name: kafka, started: true, restartCount: 1, state: {running: {}}}
             - metadata: {name: a-102, uid: w, deletionTimestamp: now, labels: {controller-revision-hash: old}}
               status: {conditions: [{type: Ready, status: "True"}]}
             - metadata: {name: a-104, uid: x, ownerReferences: [{kind: StatefulSet}]}
@@ -43,11 +49,11 @@ class WorkloadTest {
             """));
         assertEquals(Map.of("a", "r", "c", ""), workload.revisions());
         assertEquals(List.of(
-            new Pod("a-100", "u", 100, false, true, State.READY),
-            new Pod("a-101", "v", 101, false, false, State.UNREADY),
+            new Pod("a-100", "u", 100, false, true, State.READY, 7_000, false),
+            new Pod("a-101", "v", 101, false, false, State.UNREADY, Long.MAX_VALUE, true),
             new Pod("a-102", "", 102, false, false, State.ABSENT),
             new Pod("a-103", "", 103, false, false, State.ABSENT),
-            new Pod("c-0", "y", 0, true, false, State.STARTING),
+            new Pod("c-0", "y", 0, true, false, State.STARTING, Long.MAX_VALUE, true),
             new Pod("a-104", "", -1, false, false, State.ABSENT)), workload.pods());
     }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.kubernetes;
 
-import io.rackspan.tools.kubernetes.Pod.State;
-
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.Time;
 
@@ -114,12 +112,7 @@ public final class Roller {
             if (!kubernetes.hasClusterId()) {
                 return createClusterId(workload.pods());
             }
-            // This repairs a failed change. The budgets count these pods as down and would forbid their eviction.
-            for (Pod pod : stalled) {
-                kubernetes.delete(pod);
-            }
-            return stalled.isEmpty() ? restartNext(workload.pods())
-                : "Deleted " + names(stalled, pod -> true) + ", which were outdated and served nothing.";
+            return stalled.isEmpty() ? restartNext(workload.pods()) : repair(stalled, workload.pods());
         } catch (IOException e) {
             idleSinceMs.clear();
             return "Trying again. " + (e.getMessage() == null ? e : e.getMessage());
@@ -141,14 +134,53 @@ public final class Roller {
         long nowMs = time.hiResClockMs();
         boolean hasBrokers = pods.stream().anyMatch(pod -> !pod.isController() && pod.hasStarted());
         List<Pod> idle = pods.stream().filter(Pod::outdated)
-            .filter(pod -> !pod.hasStarted() || !hasBrokers && pod.state() != State.READY).toList();
+            .filter(pod -> !pod.hasStarted() || !hasBrokers && !pod.isReady()).toList();
         Map<String, Long> before = idleSinceMs;
         idleSinceMs = idle.stream().collect(Collectors.toMap(Pod::uid, pod -> before.getOrDefault(pod.uid(), nowMs)));
         return idle.stream().filter(pod -> nowMs - idleSinceMs.get(pod.uid()) >= STALLED_MS).toList();
     }
 
+    /**
+     * Repairs a failed change. A stalled pod may instead be in a long log recovery, and the present change may be the
+     * broken one. It therefore reaches one pod first, and no further pod while an updated one is not ready.
+     */
+    private String repair(List<Pod> stalled, List<Pod> pods) throws IOException, InterruptedException {
+        List<Pod> free = stalled.stream().filter(pod -> pods.stream().noneMatch(other -> holdsBack(other, pod, pods)))
+            .sorted(Comparator.comparing((Pod pod) -> !pod.isController()).thenComparing(pod -> -pod.createdMs()))
+            .toList();
+        if (free.isEmpty()) {
+            return "Waiting for " + names(pods, other -> stalled.stream().anyMatch(pod -> holdsBack(other, pod, pods)))
+                + " before replacing " + names(stalled, pod -> true) + ".";
+        }
+        Pod first = free.get(0);
+        Predicate<Pod> isAlike = pod -> pod.isController() == first.isController();
+        boolean isProven = pods.stream().filter(isAlike).anyMatch(pod -> !pod.outdated() && pod.isReady());
+        boolean needsOthers = first.isController() && readyControllers(pods) == 0;
+        List<Pod> chosen = isProven || needsOthers ? free.stream().filter(isAlike).toList() : List.of(first);
+        for (Pod pod : chosen) {
+            kubernetes.delete(pod); // The budgets count it as down and would forbid its eviction.
+        }
+        return "Deleted " + names(chosen, pod -> true) + ", which were outdated and served nothing.";
+    }
+
+    /** True if a pod's state suggests that the change is broken, and the stalled pod cannot be the reason. */
+    private static boolean holdsBack(Pod pod, Pod stalled, List<Pod> pods) {
+        // After a rollback, the older pods are up to date although the change never touched them.
+        if (pod.outdated() || pod.isReady() || pod.createdMs() < stalled.createdMs()) {
+            return false;
+        }
+        long ready = readyControllers(pods);
+        boolean awaitsQuorum = pod.isController() ? ready == 0 && !pod.hasFailed()
+            : 2 * ready <= pods.stream().filter(Pod::isController).count();
+        return !(stalled.isController() && awaitsQuorum);
+    }
+
+    private static long readyControllers(List<Pod> pods) {
+        return pods.stream().filter(pod -> pod.isController() && pod.isReady()).count();
+    }
+
     private String restartNext(List<Pod> pods) throws IOException, InterruptedException {
-        String awaited = names(pods, pod -> !pod.hasStarted() || !pod.outdated() && pod.state() != State.READY);
+        String awaited = names(pods, pod -> !pod.hasStarted() || !pod.outdated() && !pod.isReady());
         if (!awaited.isEmpty()) {
             return "Waiting for " + awaited + ".";
         }
@@ -158,7 +190,7 @@ public final class Roller {
         }
         // An unready pod uses up its budget, so it has to be first. Controllers precede brokers, the active one last.
         int active = outdated.stream().anyMatch(Pod::isController) ? kafka.activeController() : -1;
-        Pod next = outdated.stream().min(Comparator.comparing((Pod pod) -> pod.state() == State.READY)
+        Pod next = outdated.stream().min(Comparator.comparing(Pod::isReady)
             .thenComparing(pod -> !pod.isController()).thenComparing(pod -> pod.nodeId() == active)
             .thenComparing(Pod::nodeId)).orElseThrow();
         if (!kafka.isOkToStop(next.nodeId())) {

@@ -5,6 +5,7 @@ import io.rackspan.tools.kubernetes.Pod.State;
 
 import com.fasterxml.jackson.databind.JsonNode;
 
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -51,15 +52,19 @@ record Workload(Map<String, String> revisions, List<Pod> pods) {
         }
         JsonNode revision = pod.at("/metadata/labels/controller-revision-hash");
         boolean outdated = !revision.equals(set.at("/status/updateRevision"));
-        return new Pod(name, pod.at("/metadata/uid").asText(), id, isController, outdated, state(pod.path("status")));
+        JsonNode container = find(pod.at("/status/containerStatuses"), "name", "kafka");
+        boolean hasFailed = !container.path("state").has("running") || container.path("restartCount").asInt() > 0;
+        JsonNode created = pod.at("/metadata/creationTimestamp");
+        long createdMs = created.isTextual() ? Instant.parse(created.asText()).toEpochMilli() : Long.MAX_VALUE;
+        return new Pod(name, pod.at("/metadata/uid").asText(), id, isController, outdated,
+            state(pod.path("status"), container), createdMs, hasFailed);
     }
 
-    private static State state(JsonNode status) {
+    private static State state(JsonNode status, JsonNode container) {
         if (find(status.path("conditions"), "type", "Ready").path("status").asText().equals("True")) {
             return State.READY;
         }
-        return find(status.path("containerStatuses"), "name", "kafka").path("started").asBoolean() ? State.UNREADY
-            : State.STARTING;
+        return container.path("started").asBoolean() ? State.UNREADY : State.STARTING;
     }
 
     private static JsonNode find(JsonNode array, String field, String value) {
