@@ -28,9 +28,9 @@ def installed_helm() -> Path | None:
     return Path(found) if (found := shutil.which("helm")) else None
 
 
-def render(helm: Path, *options: str, values: str = "") -> str:
+def render(helm: Path, *options: str, values: str = "", chart: Path = CHART) -> str:
     """The output of `helm template` with these options and the text of a values file. Raises RackspanError."""
-    command = [str(helm), "template", "kafka", str(CHART), "--values=-", *options]
+    command = [str(helm), "template", "kafka", str(chart), "--values=-", *options]
     done = subprocess.run(command, input=values, capture_output=True, text=True)
     if done.returncode:
         raise RackspanError("cannot render the chart", observed=done.stderr.strip(), do="correct it or its values")

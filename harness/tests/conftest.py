@@ -17,6 +17,7 @@ from harness.cluster import cluster_folders, lifecycle
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.paths import project_root
 from harness.common.process_tree import end_on_signals
+from harness.lab.helm import installed_helm
 from harness.load.resident import ResidentClient, resident_client
 from harness.network.bridges import settle
 from harness.network.netns_support import attempt
@@ -118,3 +119,8 @@ def suite_folder() -> Iterator[Path]:
     with tempfile.TemporaryDirectory(prefix="made", dir=project_root() / "results") as folder:
         (Path(folder) / "__init__.py").touch()
         yield Path(folder)
+
+
+@pytest.fixture(scope="session")
+def helm() -> Path:
+    return installed_helm() or pytest.skip("there is no helm; `python -m harness.lab.manifests` installs it")

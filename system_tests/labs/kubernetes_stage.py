@@ -26,7 +26,7 @@ from system_tests.labs.kubernetes_security import secure
 from system_tests.labs.stage import LabUnavailable, run_child, run_stage
 from system_tests.lib.releases import THIRD, has_release, release
 
-_CHART_TESTS = "harness/tests/distribution/test_chart.py"
+_CHART_TESTS = [f"harness/tests/distribution/test_chart{part}.py" for part in ("", "_options", "_nodes")]
 # The namespace and the function of each phase. A phase needs the first one of its namespace.
 PHASES: dict[str, tuple[str, Callable[[Cluster, Path, Progress], None]]] = {
     "release": ("manifests", phases.install_release),
@@ -69,9 +69,9 @@ def _test_chart(progress: Progress) -> None:
     """Runs the chart's tests, which other stages skip on a machine without Helm."""
     install_helm(progress)
     with progress.step("tests of the chart") as update:
-        done = run([sys.executable, "-m", "pytest", "-q", _CHART_TESTS], update)
+        done = run([sys.executable, "-m", "pytest", "-q", *_CHART_TESTS], update)
         if done.code:
-            raise RackspanError("the tests of the chart failed", observed=done.printed, do=f"run {_CHART_TESTS}")
+            raise RackspanError("the tests of the chart failed", observed=done.printed, do="run them with pytest")
 
 
 def _run_in_lab(names: Sequence[str], results: Path, attach: bool, progress: Progress) -> None:

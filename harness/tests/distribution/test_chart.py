@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import shutil
+import subprocess
 from pathlib import Path
 from typing import Any
 
@@ -10,8 +12,10 @@ import pytest
 import yaml
 
 from harness.common.errors import RackspanError
-from harness.lab.helm import CHART, CONFIG, installed_helm, render
+from harness.common.paths import project_root
+from harness.lab.helm import CHART, CONFIG
 from harness.lab.manifests import manifests
+from harness.tests.support.chart import pod, rendered
 from harness.tests.support.entry_point import Container
 
 pytestmark = pytest.mark.variant
@@ -34,21 +38,6 @@ EVERYTHING = {
     "roller": {"acceptTopics": ["-scratch"]},
     "autopilot": {"enabled": True, "policy": {"leaders": [{"topics": [ODD], "racks": ["1"]}]}, "saslSecretName": "own"},
 }
-
-
-@pytest.fixture(scope="module")
-def helm() -> Path:
-    return installed_helm() or pytest.skip("there is no helm; `python -m harness.lab.manifests` installs it")
-
-
-def rendered(helm: Path, values: dict[str, Any]) -> dict[str, Any]:
-    """The objects by KIND/NAME."""
-    found = yaml.safe_load_all(render(helm, values=yaml.safe_dump(values)))
-    return {f"{each['kind']}/{each['metadata']['name']}": each for each in found if each}
-
-
-def pod(objects: dict[str, Any], name: str) -> Any:
-    return objects[name]["spec"]["template"]
 
 
 def test_the_plain_manifests_are_those_of_the_chart(helm: Path) -> None:
@@ -84,6 +73,29 @@ def test_text_and_numbers_arrive_unchanged(helm: Path, tmp_path: Path) -> None:
     settings = Container(tmp_path).settings(**own)
     assert (settings["log.retention.bytes"], settings["auto.create.topics.enable"]) == ("10737418240", "false")
     assert settings["odd_name-x"] == ODD.replace("\\", "\\\\")  # as a properties file spells it
+
+
+@pytest.mark.parametrize("values", [{}, EVERYTHING, TWO_SITES])
+def test_values_of_4_3_1_4_give_the_same_nodes(helm: Path, values: dict[str, Any], tmp_path: Path) -> None:
+    """Also with that release's defaults, which `helm upgrade --reuse-values` keeps."""
+    folder = CHART.relative_to(project_root())
+    archive = subprocess.run(["git", "archive", f"51e7c603:{folder}"], cwd=project_root(), capture_output=True)
+    if archive.returncode:
+        pytest.skip("4.3.1-4 is not in the git history")
+    former, reused = tmp_path / "former", shutil.copytree(CHART, tmp_path / "reused")
+    former.mkdir()
+    subprocess.run(["tar", "-x", "-C", former], input=archive.stdout, check=True)
+    shutil.copy(CHART / "Chart.yaml", former)
+    shutil.copy(former / "values.yaml", reused)
+    before = rendered(helm, values, former)
+    for chart in (CHART, reused):
+        after = rendered(helm, values, chart)
+        assert after.keys() == before.keys()
+        for name, found in before.items():
+            if found["kind"] == "StatefulSet":
+                assert after[name]["spec"] == found["spec"]
+            elif found["kind"] != "Deployment":
+                assert after[name] == found
 
 
 def test_two_sites_get_two_replicas_each_and_a_third_controller(helm: Path) -> None:
@@ -142,6 +154,19 @@ def test_a_change_outdates_only_the_pods_that_it_affects(
         (TWO_SITES | {"replicationFactor": 3}, "replicationFactor to at least 4"),
         (TWO_SITES | {"zones": [A | {"brokers": 3}, B | {"brokers": 1}]}, "at least 2 brokers"),
         ({"brokers": {"heap": "2048m"}}, "does not fit the memory limit"),
+        ({"controllers": {"heap": "1G"}}, "does not fit the memory limit"),
+        ({"brokers": {"storage": {"size": "0Gi"}}}, "size is 0"),
+        ({"brokers": {"storage": {"size": "-1Gi"}}}, "size"),
+        ({"controllers": {"storage": {"volumes": 2}}}, "only one log"),
+        ({"enabled": False}, "condition: rackspan.enabled"),
+        ({"podLabels": {"zone": "a"}}, "selects pods"),
+        ({"extraEnv": [{"name": "KAFKA_HEAP_OPTS", "value": "-Xmx9g"}]}, "already set"),
+        ({"brokers": {"extraEnv": [{"name": "KAFKA_LOG_DIRS", "value": "/tmp"}]}}, "already set"),
+        ({"extraEnv": [{"name": "A", "value": 1}]}, "value"),
+        ({"extraVolumes": [{"name": "data", "emptyDir": {}}]}, "name of another volume"),
+        ({"serviceAccount": {"annotations": {"a": "b"}}}, "Set serviceAccount.create"),
+        ({"serviceAccount": {"name": "kafka-roller"}}, "may delete pods"),
+        ({"replicationListener": {"enabled": True}, "settings": {"inter.broker.listener.name": "A"}}, "chart sets"),
         ({"settings": {"min.insync.racks": 1}}, "which the chart sets"),
         ({"settings": {"broker.rack": "a"}}, "which the chart sets"),
         ({"settings": {"ssl.key.password": "a"}}, "KAFKA_SSL_KEY_PASSWORD into the Secret"),

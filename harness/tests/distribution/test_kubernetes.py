@@ -8,11 +8,9 @@ import copy
 import os
 import re
 import shutil
-import socket
 import subprocess
 import urllib.request
 from collections.abc import Iterator
-from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -24,6 +22,7 @@ from harness.common.paths import project_root
 from harness.common.wait import Pending, wait_for
 from harness.distribution import container_image
 from harness.distribution.locate import find
+from harness.tests.support.chart import ID, free_ports, variables_of
 from harness.tests.support.entry_point import Container
 from harness.tests.support.limits import STUCK
 from harness.tests.support.markdown_pages import table_rows
@@ -31,7 +30,6 @@ from harness.tests.support.markdown_pages import table_rows
 FOLDER = project_root() / "kafka-patch" / "dist" / "config" / "kubernetes"
 PAGE = project_root() / "docs" / "operations" / "kubernetes.md"
 VERSIONS = ("1.32", kubernetes_validate.latest_version())  # the page names the first
-ID = "u1f0mCSBTk6UBl3gqAEYdg"
 
 Object = dict[str, Any]
 
@@ -135,17 +133,7 @@ def test_containers_are_those_of_the_image() -> None:
 
 def pod_variables(name: str, index: str = "") -> dict[str, str]:
     """The environment of a StatefulSet's pod, by default the first, in the namespace `prod`."""
-    found = named("StatefulSet")[name]
-    index = index or str(found["spec"].get("ordinals", {}).get("start", 0))
-    fields = {"metadata.name": f"{name}-{index}", "metadata.labels['apps.kubernetes.io/pod-index']": index}
-    fields["metadata.namespace"] = "prod"
-    fields["metadata.labels['topology.kubernetes.io/zone']"] = ""  # as before Kubernetes 1.35
-    variables = dict(named("ConfigMap")["kafka-node"]["data"])
-    for entry in found["spec"]["template"]["spec"]["containers"][0]["env"]:
-        source = entry.get("valueFrom", {})
-        value = fields[source["fieldRef"]["fieldPath"]] if "fieldRef" in source else entry.get("value", ID)
-        variables[entry["name"]] = re.sub(r"\$\((\w+)\)", lambda m: variables[m[1]], value)
-    return variables
+    return variables_of({f"{found['kind']}/{found['metadata']['name']}": found for found in objects()}, name, index)
 
 
 @pytest.mark.parametrize(("name", "index"), [("kafka-a", "100"), ("kafka-controller", "1")])
@@ -160,11 +148,6 @@ def test_kafka_takes_the_settings_of_a_pod(name: str, index: str, tmp_path: Path
         assert settings["broker.rack"] == "zone-a"
         assert settings["advertised.listeners"] == "PLAINTEXT://kafka-a-100.kafka-brokers.prod.svc:9092"
     assert f"cluster.id={ID}\n" in (container["DATA"] / "meta.properties").read_text()
-
-
-def free_ports(count: int) -> list[int]:
-    with ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
 
 
 @pytest.mark.cluster

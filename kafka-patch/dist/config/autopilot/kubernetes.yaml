@@ -18,7 +18,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false  # the service `kafka` would set KAFKA_PORT, which the image reads as a setting
-      securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
+      securityContext: {"fsGroup":1000,"fsGroupChangePolicy":"OnRootMismatch","runAsGroup":1000,"runAsNonRoot":true,"runAsUser":1000,"seccompProfile":{"type":"RuntimeDefault"}}
       affinity:
         podAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -33,10 +33,11 @@ spec:
           args: [kafka-racks.sh, autopilot, --policy, /etc/autopilot/policy.yaml, --bootstrap-server, "kafka-brokers:9092"]
           env:
             - {name: LOG_DIR, value: /tmp}
+            - {name: KAFKA_HEAP_OPTS, value: "-XX:MaxRAMPercentage=60"}
             - {name: KAFKA_OPTS, value: "-javaagent:/opt/kafka/libs/jmx_prometheus_javaagent-1.0.1.jar=7072:/opt/kafka/config/jmx-exporter.yml"}
           ports: [{name: metrics, containerPort: 7072}]
           resources: {"limits":{"memory":"512Mi"},"requests":{"cpu":"100m","memory":"512Mi"}}
-          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           volumeMounts:
             - {name: policy, mountPath: /etc/autopilot, readOnly: true}
             - {name: temporary, mountPath: /tmp}

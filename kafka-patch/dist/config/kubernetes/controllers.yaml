@@ -5,7 +5,7 @@ kind: StatefulSet
 metadata:
   name: kafka-controller
   labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}
-  annotations: {rackspan.io/revision: "30cd68a658b6"}
+  annotations: {rackspan.io/revision: "a630fbfeb7e6"}
 spec:
   serviceName: kafka-controllers
   replicas: 3
@@ -19,10 +19,10 @@ spec:
       annotations:
         rackspan.io/settings: "3a47eb1c302b"  # changes with the ConfigMap kafka-node
     spec:
-      automountServiceAccountToken: false
       terminationGracePeriodSeconds: 120
+      automountServiceAccountToken: false
       enableServiceLinks: false  # the service `kafka` would set KAFKA_PORT, which the image reads as a setting
-      securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
+      securityContext: {"fsGroup":1000,"fsGroupChangePolicy":"OnRootMismatch","runAsGroup":1000,"runAsNonRoot":true,"runAsUser":1000,"seccompProfile":{"type":"RuntimeDefault"}}
       affinity:
         podAntiAffinity:  # at most one per machine
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -47,7 +47,7 @@ spec:
           envFrom:
             - {configMapRef: {name: kafka-node}}
           resources: {"limits":{"memory":"1Gi"},"requests":{"cpu":"500m","memory":"1Gi"}}
-          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           startupProbe: {exec: {command: [/opt/kafka/docker/healthcheck.sh]}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 180}  # allows 30 minutes for log recovery
           # Ready means that the next pod can stop. The delay lets DNS caches forget this pod's previous address first.
           readinessProbe: {exec: {command: [/opt/kafka/docker/readiness.sh]}, initialDelaySeconds: 45, periodSeconds: 10, timeoutSeconds: 10}
@@ -63,4 +63,4 @@ spec:
         - {name: logging, configMap: {name: kafka-logging}}
   volumeClaimTemplates:
     - metadata: {name: data}
-      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 10Gi}}}
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: "10Gi"}}}

@@ -34,19 +34,19 @@ spec:
     spec:
       serviceAccountName: kafka-roller
       enableServiceLinks: false  # the service `kafka` would set KAFKA_PORT, which the image reads as a setting
-      securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
+      securityContext: {"fsGroup":1000,"fsGroupChangePolicy":"OnRootMismatch","runAsGroup":1000,"runAsNonRoot":true,"runAsUser":1000,"seccompProfile":{"type":"RuntimeDefault"}}
       containers:
         - name: roller
           image: "rackspan:4.3.1-5"
           imagePullPolicy: IfNotPresent
           args: [kafka-run-class.sh, io.rackspan.tools.kubernetes.Roller, --bootstrap-server, "kafka-brokers:9092"]
           env:
-            - {name: RACKSPAN_REVISION, value: "30cd68a658b6"}
+            - {name: RACKSPAN_REVISION, value: "a630fbfeb7e6"}
             - {name: LOG_DIR, value: /tmp}
             - {name: KAFKA_HEAP_OPTS, value: "-XX:MaxRAMPercentage=60"}
             - {name: KAFKA_JVM_PERFORMANCE_OPTS, value: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Dsun.net.inetaddr.ttl=5"}
           resources: {"limits":{"memory":"512Mi"},"requests":{"cpu":"50m","memory":"256Mi"}}
-          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          securityContext: {"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]},"readOnlyRootFilesystem":true}
           readinessProbe: {exec: {command: [test, -e, /tmp/up-to-date]}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 1}
           volumeMounts:
             - {name: temporary, mountPath: /tmp}

@@ -1,4 +1,6 @@
 # The defaults give three controllers and six brokers in three zones. docs/operations/kubernetes.md describes each value.
+enabled: true  # for the `condition` of a chart that depends on this one
+
 image:
   repository: rackspan
   tag: ""  # the chart's version by default
@@ -27,7 +29,7 @@ settingsSecretName: ""  # a Secret with KAFKA_ variables, for settings that are 
 brokers:
   heap: 1g
   resources: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 2Gi}}
-  storage: {size: 100Gi, className: ""}
+  storage: {size: 100Gi, className: "", volumes: 1}
   nodeSelector: {}
   tolerations: []
 
@@ -40,7 +42,30 @@ controllers:
   nodeSelector: {}
   tolerations: []
 
-podAnnotations: {}  # of brokers and controllers; a change restarts them
+# Of all pods. Set a field to null to remove it, as OpenShift requires for the three ids.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  runAsGroup: 1000
+  fsGroup: 1000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+
+# Of all pods. The sections `brokers` and `controllers` also take these two, and the four lists below.
+podLabels: {}
+priorityClassName: ""
+
+# Of brokers and controllers. A change restarts them.
+podAnnotations: {}
+serviceAccount: {create: false, name: "", annotations: {}, automount: false}
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+initContainers: []
+
+# A listener that only brokers use. A running cluster first needs an upgrade with `used: false`.
+replicationListener: {enabled: false, used: true}
 dnsCacheSeconds: 30  # how long the cluster's DNS caches a pod's address
 
 tls:

@@ -1,16 +1,33 @@
 {{- /* Rejects combinations of values that the schema cannot see. */}}
 {{- define "rackspan.checkValues" -}}
+{{- if not (dig "enabled" true .Values.AsMap) }}
+  {{- fail (printf "enabled is false, which only the chart that depends on this one can act on. Add `condition: %s.enabled` to its dependency." .Chart.Name) }}
+{{- end }}
 {{- include "rackspan.checkZones" .Values }}
 {{- include "rackspan.checkMinimums" .Values }}
 {{- include "rackspan.checkSettings" . }}
 {{- include "rackspan.checkAutopilot" .Values }}
 {{- range $name := list "brokers" "controllers" }}
   {{- $own := get $.Values $name }}
-  {{- $limit := dig "limits" "memory" "" $own.resources | toString }}
-  {{- if regexMatch "^[0-9]+[MG]i$" $limit }}
-    {{- if ge (include "rackspan.mebibytes" $own.heap | int) (include "rackspan.mebibytes" $limit | int) }}
-      {{- fail (printf "%s.heap is %s, which does not fit the memory limit of %s. Raise %s.resources.limits.memory." $name $own.heap $limit $name) }}
-    {{- end }}
+  {{- $limit := ($own.resources.limits).memory | default 0 }}
+  {{- $bytes := include "rackspan.bytes" $limit | float64 }}
+  {{- if and $bytes (ge (include "rackspan.bytes" (print (upper $own.heap) "i") | float64) $bytes) }}
+    {{- fail (printf "%s.heap is %s, which does not fit the memory limit of %v. Raise %s.resources.limits.memory." $name $own.heap $limit $name) }}
+  {{- end }}
+  {{- if eq (include "rackspan.bytes" $own.storage.size) "0" }}
+    {{- fail (printf "%s.storage.size is 0. Set the size of each volume, such as 100Gi." $name) }}
+  {{- end }}
+  {{- include "rackspan.checkAdditions" (dict "root" $ "own" $own) }}
+{{- end }}
+{{- if gt (.Values.controllers.storage.volumes | default 1 | int) 1 }}
+  {{- fail "controllers.storage.volumes is above 1, but a controller has only one log. Remove that value." }}
+{{- end }}
+{{- with .Values.serviceAccount }}
+  {{- if and .annotations (not .create) }}
+    {{- fail "serviceAccount.annotations apply only to an account that the chart creates. Set serviceAccount.create." }}
+  {{- end }}
+  {{- if eq (.name | default "") "kafka-roller" }}
+    {{- fail "serviceAccount.name is kafka-roller, which may delete pods. Choose another name for the nodes." }}
   {{- end }}
 {{- end }}
 {{- if and .Values.sasl.secretName (not .Values.tls.secretName) }}
@@ -27,8 +44,30 @@
 {{- end }}
 {{- end }}
 
-{{- define "rackspan.mebibytes" -}}
-{{ mul (regexFind "^[0-9]+" . | atoi) (ternary 1024 1 (contains "g" (lower .))) }}
+{{- /* A node's labels, variables and volumes must not replace those of the chart. Takes `root` and `own` values. */}}
+{{- define "rackspan.checkAdditions" -}}
+{{- $variables := print (include "rackspan.settings" .root) (include "rackspan.listenerSettings" .root) (include "rackspan.ownSettings" .root) | fromYaml | keys }}
+{{- $variables = concat $variables (splitList " " "CLUSTER_ID POD_NAME POD_NAMESPACE KAFKA_NODE_ID KAFKA_PROCESS_ROLES KAFKA_BROKER_RACK KAFKA_LISTENERS KAFKA_ADVERTISED_LISTENERS KAFKA_HEAP_OPTS") }}
+{{- $volumes := print (include "rackspan.claims" .own) " temporary logs logging client tls sasl" | splitList " " }}
+{{- range list .root.Values .own }}
+  {{- range $name, $_ := .podLabels }}
+    {{- if has $name (list "app.kubernetes.io/name" "app.kubernetes.io/component" "zone") }}
+      {{- fail (printf "podLabels has %s, by which the chart selects pods. Remove it." $name) }}
+    {{- end }}
+  {{- end }}
+  {{- range .extraEnv }}
+    {{- if has .name $variables }}
+      {{- fail (printf "extraEnv has %s, which is already set. Remove it, and use the chart's own value for it if there is one." .name) }}
+    {{- end }}
+    {{- $variables = append $variables .name }}
+  {{- end }}
+  {{- range .extraVolumes }}
+    {{- if has .name $volumes }}
+      {{- fail (printf "extraVolumes has %s, which is the name of another volume. Choose another name." .name) }}
+    {{- end }}
+    {{- $volumes = append $volumes .name }}
+  {{- end }}
+{{- end }}
 {{- end }}
 
 {{- define "rackspan.checkZones" -}}
@@ -76,7 +115,7 @@
 {{- end }}
 
 {{- define "rackspan.checkSettings" -}}
-{{- $taken := include "rackspan.settings" . | fromYaml }}
+{{- $taken := print (include "rackspan.settings" .) (include "rackspan.listenerSettings" .) | fromYaml }}
 {{- range $name, $value := .Values.settings }}
   {{- $ofPods := "^(node.id|broker.(id|rack)|process.roles|(advertised.)?listeners|(metadata.)?log.dir|controller.quorum.(voters|bootstrap.servers)|(.*[.])?opts)$" }}
   {{- if or (hasKey $taken (include "rackspan.variable" $name)) (regexMatch $ofPods $name) }}
@@ -117,6 +156,7 @@
     {{- fail (printf "The cluster has the controllers '%v', which the chart cannot change. Keep controllers.replicas." .RACKSPAN_CONTROLLERS) }}
   {{- end }}
 {{- end }}
+{{- include "rackspan.checkReplicationChange" . }}
 {{- $zones := dict }}
 {{- range .Values.zones }}{{ $_ := set $zones (print "kafka-" .name) . }}{{ end }}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
@@ -125,9 +165,12 @@
   {{- if and (eq (get $labels "app.kubernetes.io/name") "kafka") (has $component (list "broker" "controller")) }}
     {{- $name := .metadata.name }}
     {{- $claim := (first .spec.volumeClaimTemplates).spec }}
-    {{- $storage := (get $.Values (print $component "s")).storage }}
-    {{- if or (ne $claim.resources.requests.storage $storage.size) (ne ($claim.storageClassName | default "") $storage.className) }}
-      {{- fail (printf "%s has volumes of %s and the class '%s', which Kubernetes cannot change in a StatefulSet. Set %ss.storage to those values." $name $claim.resources.requests.storage ($claim.storageClassName | default "") $component) }}
+    {{- $own := get $.Values (print $component "s") }}
+    {{- $class := include "rackspan.storageClass" (dict "root" $ "own" $own "name" $name) | trimAll "\"" }}
+    {{- $present := list (len .spec.volumeClaimTemplates) (include "rackspan.bytes" $claim.resources.requests.storage) ($claim.storageClassName | default "") }}
+    {{- $wanted := list ($own.storage.volumes | default 1 | int) (include "rackspan.bytes" $own.storage.size) $class }}
+    {{- if not (deepEqual $present $wanted) }}
+      {{- fail (printf "%s has volumes of %s and the class '%s', %d for each pod, which Kubernetes cannot change in a StatefulSet. Set %ss.storage to those values." $name $claim.resources.requests.storage (last $present) (first $present) $component) }}
     {{- end }}
     {{- if eq $component "broker" }}
       {{- $zone := get $zones $name | default dict }}

@@ -1,5 +1,11 @@
+{{- /* `helm upgrade --reuse-values` omits the defaults of values that are newer than 4.3.1-4, so those may be missing. */}}
+
 {{- define "rackspan.image" -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+{{- $repository := .Values.image.repository }}
+{{- with (.Values.global).imageRegistry }}
+  {{- $repository = printf "%s/%s" (trimSuffix "/" .) (regexReplaceAll "^(localhost|[^/]*[.:][^/]*)/" $repository "") }}
+{{- end -}}
+image: {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 {{- end }}
 
@@ -41,12 +47,45 @@ KAFKA_{{ . | upper | replace "_" "__" | replace "-" "___" | replace "." "_" }}
 {{- /* Fields of every pod. */}}
 {{- define "rackspan.pod" -}}
 enableServiceLinks: false  # the service `kafka` would set KAFKA_PORT, which the image reads as a setting
-securityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
-{{- with .Values.image.pullSecrets }}
+securityContext: {{ include "rackspan.security" (list .Values "podSecurityContext") }}
+{{- $secrets := .Values.image.pullSecrets }}
+{{- range (.Values.global).imagePullSecrets }}
+  {{- if kindIs "string" . }}{{ $secrets = append $secrets . }}{{ else }}{{ $secrets = append $secrets .name }}{{ end }}
+{{- end }}
+{{- with $secrets }}
 imagePullSecrets:
-{{- range . }}
+{{- range uniq . }}
   - {name: {{ quote . }}}
 {{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* A security context. Takes the values and its name. Values without `enabled` are reused ones of 4.3.1-4. */}}
+{{- define "rackspan.security" -}}
+{{- $context := get (first .) (last .) | default dict }}
+{{- if not (hasKey (first .) "enabled") }}
+  {{- $context = mergeOverwrite (get (include "rackspan.formerSecurity" . | fromYaml) (last .)) $context }}
+{{- end }}
+{{- $set := dict }}
+{{- range $name, $value := $context }}{{ if not (kindIs "invalid" $value) }}{{ $_ := set $set $name $value }}{{ end }}{{ end }}
+{{- toJson $set }}
+{{- end }}
+
+{{- define "rackspan.formerSecurity" -}}
+podSecurityContext: {runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch, seccompProfile: {type: RuntimeDefault}}
+securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+{{- end }}
+
+{{- /* The user's labels, to continue a mapping. Takes the sections of values that have them; the last one wins. */}}
+{{- define "rackspan.podLabels" -}}
+{{- $labels := dict }}
+{{- range . }}{{ range $name, $value := .podLabels }}{{ $_ := set $labels $name $value }}{{ end }}{{ end }}
+{{- range $name, $value := $labels }}, {{ quote $name }}: {{ quote $value }}{{ end }}
+{{- end }}
+
+{{- define "rackspan.priority" -}}
+{{- with . }}
+      priorityClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 
@@ -61,7 +100,7 @@ imagePullSecrets:
 {{- end }}
 
 {{- define "rackspan.containerSecurity" -}}
-securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+securityContext: {{ include "rackspan.security" (list .Values "securityContext") }}
 {{- end }}
 
 {{- define "rackspan.secretMounts" -}}

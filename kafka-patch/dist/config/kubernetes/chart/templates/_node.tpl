@@ -59,33 +59,74 @@ annotations:
 {{- end }}
 {{- end }}
 
-{{- /* The rest of a StatefulSet, from the container's last variable on. Takes `root`, `own` values and a `port`. */}}
+{{- /* The service account of the nodes, if they have one. */}}
+{{- define "rackspan.serviceAccount" -}}
+{{ with .Values.serviceAccount }}{{ .name | default (ternary "kafka" "" (eq .create true)) }}{{ end }}
+{{- end }}
+
+{{- /* Fields of a node's pod. Takes `root` and `own` values. */}}
+{{- define "rackspan.nodePod" -}}
+{{- $values := .root.Values }}
+      automountServiceAccountToken: {{ ($values.serviceAccount).automount | default false }}
+{{- with include "rackspan.serviceAccount" .root }}
+      serviceAccountName: {{ quote . }}
+{{- end }}
+      {{- include "rackspan.pod" .root | nindent 6 }}
+      {{- include "rackspan.priority" (.own.priorityClassName | default $values.priorityClassName) }}
+      {{- include "rackspan.machines" .own }}
+{{- with concat ($values.initContainers | default list) (.own.initContainers | default list) }}
+      initContainers:
+{{- range . }}
+        - {{ merge (dict) . (ternary (dict) (include "rackspan.containerSecurity" $.root | fromYaml) (hasKey . "securityContext")) | toJson }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* The rest of a StatefulSet, from the container's last variable on. Takes `root`, `own` values, a `port` and its `name`. */}}
 {{- define "rackspan.node" -}}
 {{- $values := .root.Values }}
+{{- $claims := include "rackspan.claims" .own | splitList " " }}
+{{- if gt (len $claims) 1 }}
+            - {name: KAFKA_LOG_DIRS, value: "/var/lib/kafka/{{ join "/log,/var/lib/kafka/" $claims }}/log"}
+{{- end }}
             - {name: KAFKA_HEAP_OPTS, value: "-Xms{{ .own.heap }} -Xmx{{ .own.heap }}"}
+{{- range concat ($values.extraEnv | default list) (.own.extraEnv | default list) }}
+            - {{ toJson . }}
+{{- end }}
           envFrom:
             - {configMapRef: {name: kafka-node}}
 {{- with $values.settingsSecretName }}
             - {secretRef: {name: {{ quote . }}}}
 {{- end }}
           resources: {{ toJson .own.resources }}
-          {{ include "rackspan.containerSecurity" . }}
+          {{ include "rackspan.containerSecurity" .root }}
           startupProbe: {exec: {command: [/opt/kafka/docker/healthcheck.sh]}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 180}  # allows 30 minutes for log recovery
           # Ready means that the next pod can stop. The delay lets DNS caches forget this pod's previous address first.
           readinessProbe: {exec: {command: [/opt/kafka/docker/readiness.sh]}, initialDelaySeconds: {{ add $values.dnsCacheSeconds 15 }}, periodSeconds: 10, timeoutSeconds: 10}
           livenessProbe: {tcpSocket: {port: {{ .port }}}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}  # only the port, so that a slow node is not killed
           volumeMounts:
-            - {name: data, mountPath: /var/lib/kafka/data}
+{{- range $claims }}
+            - {name: {{ . }}, mountPath: /var/lib/kafka/{{ . }}}
+{{- end }}
             - {name: temporary, mountPath: /tmp}
             - {name: logs, mountPath: /opt/kafka/logs}
             - {name: logging, mountPath: /mnt/shared/config, readOnly: true}
 {{- include "rackspan.secretMounts" .root }}
+{{- range concat ($values.extraVolumeMounts | default list) (.own.extraVolumeMounts | default list) }}
+            - {{ toJson . }}
+{{- end }}
       volumes:
         - {name: temporary, emptyDir: {}}
         - {name: logs, emptyDir: {sizeLimit: 2Gi}}  # holds only the GC log
         - {name: logging, configMap: {name: kafka-logging}}
 {{- include "rackspan.secretVolumes" (dict "tls" $values.tls.secretName "sasl" $values.sasl.secretName) }}
+{{- range concat ($values.extraVolumes | default list) (.own.extraVolumes | default list) }}
+        - {{ toJson . }}
+{{- end }}
+{{- $class := include "rackspan.storageClass" . }}
   volumeClaimTemplates:
-    - metadata: {name: data}
-      spec: {accessModes: [ReadWriteOnce], {{ with .own.storage.className }}storageClassName: {{ quote . }}, {{ end }}resources: {requests: {storage: {{ .own.storage.size }}}}}
+{{- range $claims }}
+    - metadata: {name: {{ . }}}
+      spec: {accessModes: [ReadWriteOnce], {{ with $class }}storageClassName: {{ . }}, {{ end }}resources: {requests: {storage: {{ toJson $.own.storage.size }}}}}
+{{- end }}
 {{- end }}

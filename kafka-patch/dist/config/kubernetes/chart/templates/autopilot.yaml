@@ -12,11 +12,12 @@ spec:
   selector: {matchLabels: {app.kubernetes.io/name: kafka-autopilot}}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: kafka-autopilot}
+      labels: {app.kubernetes.io/name: kafka-autopilot{{ include "rackspan.podLabels" (list .Values) }}}
       annotations: {rackspan.io/policy: {{ toJson .Values.autopilot.policy | sha256sum | trunc 12 | quote }}}  # it reads the policy at its start
     spec:
       automountServiceAccountToken: false
       {{- include "rackspan.pod" . | nindent 6 }}
+      {{- include "rackspan.priority" .Values.priorityClassName }}
       {{- include "rackspan.machines" .Values.brokers }}
       affinity:
         podAffinity:
@@ -31,6 +32,7 @@ spec:
           args: [kafka-racks.sh, autopilot, --policy, /etc/autopilot/policy.yaml, {{ include "rackspan.connect" . }}]
           env:
             - {name: LOG_DIR, value: /tmp}
+            - {name: KAFKA_HEAP_OPTS, value: "-XX:MaxRAMPercentage=60"}
             - {name: KAFKA_OPTS, value: {{ join " " $options | quote }}}
 {{- if .Values.monitoring.enabled }}
           ports: [{name: metrics, containerPort: 7072}]

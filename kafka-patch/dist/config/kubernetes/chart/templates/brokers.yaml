@@ -1,6 +1,6 @@
 {{- range .Values.zones }}
 {{- $labels := printf "app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker, zone: %q" .zone }}
-{{- $listener := include "rackspan.listener" $ }}
+{{- $node := dict "root" $ "own" $.Values.brokers "port" "kafka" "name" (print "kafka-" .name) }}
 ---
 # The brokers of one zone, which is their rack.
 apiVersion: apps/v1
@@ -18,13 +18,11 @@ spec:
   selector: {matchLabels: { {{- $labels -}} }}
   template:
     metadata:
-      labels: { {{- $labels -}} }
+      labels: { {{- $labels }}{{ include "rackspan.podLabels" (list $.Values $.Values.brokers) -}} }
       {{- include "rackspan.nodeAnnotations" $ | nindent 6 }}
     spec:
-      automountServiceAccountToken: false
       terminationGracePeriodSeconds: 420  # a broker waits up to 5 minutes for a controller, then flushes its logs
-      {{- include "rackspan.pod" $ | nindent 6 }}
-      {{- include "rackspan.machines" $.Values.brokers }}
+      {{- include "rackspan.nodePod" $node }}
       affinity:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
@@ -35,7 +33,7 @@ spec:
       containers:
         - name: kafka
           {{- include "rackspan.image" $ | nindent 10 }}
-          ports: [{name: kafka, containerPort: 9092}{{ if $.Values.monitoring.enabled }}, {name: metrics, containerPort: 7071}{{ end }}]
+          ports: [{{ include "rackspan.brokerPorts" $ }}]
           env:
             - {name: CLUSTER_ID, valueFrom: {configMapKeyRef: {name: kafka-cluster-id, key: CLUSTER_ID}}}
             - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -43,7 +41,6 @@ spec:
             - {name: KAFKA_NODE_ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
             - {name: KAFKA_PROCESS_ROLES, value: broker}
             - {name: KAFKA_BROKER_RACK, value: {{ quote .zone }}}
-            - {name: KAFKA_LISTENERS, value: "{{ $listener }}://:9092"}
-            - {name: KAFKA_ADVERTISED_LISTENERS, value: "{{ $listener }}://$(POD_NAME).kafka-brokers.$(POD_NAMESPACE).svc:9092"}
-{{- include "rackspan.node" (dict "root" $ "own" $.Values.brokers "port" "kafka") }}
+{{- include "rackspan.listenerVariables" $ }}
+{{- include "rackspan.node" $node }}
 {{- end }}

@@ -29,6 +29,12 @@ data:
     sasl.mechanism=PLAIN
 {{- end }}
 {{- end }}
+{{- if (.Values.serviceAccount).create }}
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: {{ include "rackspan.serviceAccount" . | quote }}, annotations: {{ .Values.serviceAccount.annotations | default dict | toJson }}}
+{{- end }}
 ---
 # Nodes log only to the console, which Kubernetes rotates. Log files could fill their volume and get the pod evicted.
 apiVersion: v1

@@ -1,3 +1,4 @@
+{{- $node := dict "root" . "own" .Values.controllers "port" "controller" "name" "kafka-controller" -}}
 # Each controller runs in a zone of its own. RACKSPAN_CONTROLLERS in the ConfigMap kafka-node lists them.
 apiVersion: apps/v1
 kind: StatefulSet
@@ -14,13 +15,11 @@ spec:
   selector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}
+      labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller{{ include "rackspan.podLabels" (list .Values .Values.controllers) }}}
       {{- include "rackspan.nodeAnnotations" . | nindent 6 }}
     spec:
-      automountServiceAccountToken: false
       terminationGracePeriodSeconds: 120
-      {{- include "rackspan.pod" . | nindent 6 }}
-      {{- include "rackspan.machines" .Values.controllers }}
+      {{- include "rackspan.nodePod" $node }}
       affinity:
 {{- with .Values.controllers.zones }}
         nodeAffinity:
@@ -45,4 +44,4 @@ spec:
             - {name: KAFKA_PROCESS_ROLES, value: controller}
             - {name: KAFKA_LISTENERS, value: "CONTROLLER://:9093"}
             - {name: KAFKA_ADVERTISED_LISTENERS, value: "CONTROLLER://$(POD_NAME).kafka-controllers:9093"}
-{{- include "rackspan.node" (dict "root" . "own" .Values.controllers "port" "controller") }}
+{{- include "rackspan.node" $node }}

@@ -10,10 +10,11 @@ spec:
   progressDeadlineSeconds: 86400
   selector: {matchLabels: {app.kubernetes.io/name: kafka-roller}}
   template:
-    metadata: {labels: {app.kubernetes.io/name: kafka-roller}}
+    metadata: {labels: {app.kubernetes.io/name: kafka-roller{{ include "rackspan.podLabels" (list .Values) }}}}
     spec:
       serviceAccountName: kafka-roller
       {{- include "rackspan.pod" . | nindent 6 }}
+      {{- include "rackspan.priority" .Values.priorityClassName }}
       {{- include "rackspan.machines" .Values.brokers }}
       containers:
         - name: roller
