@@ -7,6 +7,7 @@ import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
 
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionReplica;
 import org.apache.kafka.common.errors.TimeoutException;
 
 import java.util.HashMap;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,6 +34,10 @@ final class FakeMoveCluster implements Mover.Cluster {
     final Set<String> rejecting = new HashSet<>();
     final Set<String> held = new HashSet<>();
     final Set<Integer> cordoned = new HashSet<>();
+    final Map<TopicPartitionReplica, String> directories = new HashMap<>();
+
+    /** Sets the log directories in each reading. */
+    Consumer<Inventory> disks = inventory -> { };
 
     /** Runs before the reading with that number. */
     final Map<Integer, Runnable> events = new HashMap<>();
@@ -61,6 +67,7 @@ final class FakeMoveCluster implements Mover.Cluster {
         Inventory inventory = Clusters.sized(view.withTopics(topics));
         running.forEach((id, move) -> inventory.running().put(id, move.after()));
         cordoned.forEach(broker -> Clusters.limit(inventory, broker, Inventory.State.CORDONED, 0));
+        disks.accept(inventory);
         return inventory;
     }
 
@@ -76,7 +83,9 @@ final class FakeMoveCluster implements Mover.Cluster {
     }
 
     @Override
-    public Map<TopicPartition, String> start(Inventory inventory, List<Move> moves) throws ExecutionException {
+    public Map<TopicPartition, String> start(Inventory inventory, List<Move> moves,
+                                             Map<TopicPartitionReplica, String> chosen) throws ExecutionException {
+        directories.putAll(chosen);
         Map<TopicPartition, String> rejected = new HashMap<>();
         for (Move move : moves) {
             throttled.add(move.id());

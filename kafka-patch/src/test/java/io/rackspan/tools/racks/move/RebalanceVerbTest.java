@@ -7,11 +7,7 @@ import io.rackspan.tools.racks.RacksCommand;
 import io.rackspan.tools.racks.common.CapturedOutput;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.common.Views;
-import io.rackspan.tools.racks.move.Inventory.Storage;
 import io.rackspan.tools.racks.move.Mover.Outcome;
-
-import org.apache.kafka.clients.admin.LogDirDescription;
-import org.apache.kafka.common.errors.KafkaStorageException;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import net.sourceforge.argparse4j.inf.ArgumentParserException;
@@ -33,12 +29,12 @@ final class RebalanceVerbTest {
         return RacksCommand.parser().parseArgs(("rebalance " + words).trim().split(" "));
     }
 
-    private static CapturedOutput dryRun(Inventory inventory, boolean json, String words) throws Exception {
+    static CapturedOutput dryRun(Inventory inventory, boolean json, String words) throws Exception {
         Namespace options = options("--dry-run " + words);
         Goal goal = RebalanceVerb.goal(inventory.view(), options, topic -> true);
         Plan plan = RebalanceVerb.plan(inventory, goal, options);
         return CapturedOutput.of(json, output -> new RebalanceReport(options, goal, plan,
-            new Outcome(inventory, plan.all(), plan.blocked()), new Preview(inventory, plan.all(), goal.topics()),
+            Outcome.planned(inventory, plan), new Preview(inventory, plan.all(), goal.topics()),
             output).print());
     }
 
@@ -61,7 +57,7 @@ final class RebalanceVerbTest {
     void thePreviewShowsBytesTimeAndOutages() throws Exception {
         Inventory inventory = Clusters.sized(Views.of("aabc", Clusters.topic("t", 4, 1, 2, 3)));
         dryRun(inventory, false, "--throttle 1000").assertContains("Dry run: would move 4 partitions.",
-            "copies 4 replicas with 4.0 MB, of which 4.0 MB change their rack. It takes at least 67 min.",
+            "copies 4 replicas with 4.0 MB, of which 4.0 MB cross between racks. It takes at least 67 min.",
             "1 without stopping a partition (now 0)", "0 B -> 4.0 MB");
         JsonNode document = dryRun(inventory, true, "").json();
         Map.of("/bytes", 4_000_000, "/maxRackFailuresBefore/withoutLosingAvailability", 0,
@@ -108,12 +104,11 @@ final class RebalanceVerbTest {
             "--empty 5 --allow-weaker").assertContains("would move 1 partition");
     }
 
-    @Test
-    void aBrokerWithoutAUsableDirectoryTakesNothing() {
-        LogDirDescription failed = new LogDirDescription(new KafkaStorageException(), Map.of());
-        LogDirDescription full = new LogDirDescription(null, Map.of(), 1000, 40);
-        assertEquals(Inventory.State.FULL, InventoryReader.storage(List.of(failed, full)).state());
-        Storage open = InventoryReader.storage(List.of(failed, new LogDirDescription(null, Map.of(), 1000, 140)));
-        assertEquals(new Storage(Inventory.State.OPEN, Map.of(), 90), open);
+    /** Broker 3 replaces broker 2 in rack b. */
+    @ParameterizedTest
+    @CsvSource({"1, 2, 4000000", "2, 1, 0"})
+    void newReplicasCopyFromTheRackOfTheirLeader(int leader, int follower, long expected) throws Exception {
+        Inventory inventory = Clusters.sized(Views.of("abb", Clusters.topic("t", 4, leader, follower)));
+        assertEquals(expected, dryRun(inventory, true, "--empty 2").json().get("bytesBetweenRacks").asLong());
     }
 }

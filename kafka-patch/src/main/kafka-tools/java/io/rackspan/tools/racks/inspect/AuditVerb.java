@@ -118,7 +118,7 @@ public final class AuditVerb implements Verb {
         Plan plan = request.repair == null ? Plan.NONE : Planner.plan(inventory, goal);
         List<Finding> left = findings;
         if (!plan.moves().isEmpty()) {
-            ReassignmentFile.write("--repair", request.repair, Move.document(plan.moves()));
+            ReassignmentFile.write("--repair", request.repair, plan.document());
             left = new PlacementAudit(PlannedMoves.apply(view, plan.moves()), request.minRacks)
                 .findings(request.scope.topics());
         }

@@ -8,6 +8,9 @@ import io.rackspan.tools.racks.drain.AdminDrainCluster;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionReplica;
+import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.ReplicaNotAvailableException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
@@ -48,22 +51,47 @@ final class AdminMoveCluster implements Mover.Cluster {
     }
 
     @Override
-    public Map<TopicPartition, String> start(Inventory inventory, List<Move> moves)
+    public Map<TopicPartition, String> start(Inventory inventory, List<Move> moves,
+                                             Map<TopicPartitionReplica, String> directories)
             throws ExecutionException, InterruptedException {
         Map<String, String> unthrottled = throttle.add(inventory, moves);
-        Map<TopicPartition, String> rejected = new HashMap<>();
+        Map<TopicPartition, String> rejected = announce(directories);
         for (List<Move> batch : AdminDrainCluster.batches(moves)) {
             Map<TopicPartition, Optional<NewPartitionReassignment>> request = new HashMap<>();
             for (Move move : batch) {
                 if (move.copies() > 0 && unthrottled.containsKey(move.topic())) {
                     rejected.put(move.id(), "its topic cannot be throttled: " + unthrottled.get(move.topic()));
-                } else {
+                } else if (!rejected.containsKey(move.id())) {
                     request.put(move.id(), Optional.of(new NewPartitionReassignment(move.after())));
                 }
             }
             for (var response : call.admin().alterPartitionReassignments(request).values().entrySet()) {
                 rejection(response.getValue())
                     .ifPresent(reason -> rejected.put(response.getKey(), "the reassignment was rejected: " + reason));
+            }
+        }
+        return rejected;
+    }
+
+    /**
+     * Tells brokers where to create their new replicas, before those exist. A broker responds that it has no such
+     * replica, and remembers the directory. Returns the reason for each partition whose directory is rejected.
+     */
+    private Map<TopicPartition, String> announce(Map<TopicPartitionReplica, String> directories)
+            throws ExecutionException, InterruptedException {
+        Map<TopicPartition, String> rejected = new HashMap<>();
+        for (var response : call.admin().alterReplicaLogDirs(directories).values().entrySet()) {
+            TopicPartitionReplica replica = response.getKey();
+            try {
+                response.getValue().get();
+            } catch (ExecutionException e) {
+                // Kafka accepts no directory for a topic with a very long name, and chooses one itself.
+                Throwable cause = e.getCause();
+                if (!(cause instanceof ReplicaNotAvailableException || cause instanceof InvalidTopicException)) {
+                    rejection(response.getValue()).ifPresent(reason -> rejected.put(
+                        new TopicPartition(replica.topic(), replica.partition()), "broker " + replica.brokerId()
+                        + " rejected log directory " + directories.get(replica) + ": " + reason));
+                }
             }
         }
         return rejected;

@@ -66,7 +66,7 @@ final class Evacuation {
                 awaited.add(inventory.runningMove(item.id));
             }
         }
-        return new Plan(layout.moves(), awaited, postponed);
+        return new Plan(layout.moves(), awaited, postponed, layout.directories(), List.of());
     }
 
     /**
@@ -101,9 +101,10 @@ final class Evacuation {
         if (objection(item, target(item, host -> host.takes(item) || !inventory.responds(host.id))) == null) {
             return Optional.of(new Postponed(item.id, Delay.BROKERS_DOWN));
         }
-        boolean lacksRoom = objection(item, target(item, host -> host.isOpen)) == null;
+        boolean lacksRoom = objection(item, target(item, host -> host.isOpen || host.isFull)) == null;
         return Optional.of(new Postponed(item.id.topic(), item.id.partition(), Delay.IMPOSSIBLE,
-            lacksRoom ? "the brokers that could take its replicas have too little free space" : objection));
+            lacksRoom ? "the brokers that could take its replicas have too little free space in any one log "
+                + "directory" : objection));
     }
 
     private int requiredSpan(Item item) {

@@ -23,7 +23,7 @@ public sealed interface Goal {
         implements Goal { }
 
     /**
-     * Removes the findings of an audit, and then balances bytes and leaders.
+     * Relieves full volumes, removes the findings of an audit, and then balances bytes and leaders.
      *
      * @param tolerance   the difference between two brokers that needs no move, as a share of the mean
      * @param acrossRacks true to balance brokers of different racks too

@@ -40,12 +40,27 @@ public record Inventory(ClusterView view, Map<TopicPartition, List<Integer>> run
      * The log directories of one broker.
      *
      * @param sizes the bytes of each replica
-     * @param room  the bytes that a plan may add
      */
-    public record Storage(State state, Map<TopicPartition, Long> sizes, long room) {
+    public record Storage(State state, Map<TopicPartition, Long> sizes, List<Volume> volumes,
+                          boolean hasOfflineDirectory) {
 
         static final Storage UNLIMITED = new Storage(State.OPEN, Map.of(), Long.MAX_VALUE);
         static final Storage SILENT = new Storage(State.SILENT, Map.of(), 0);
+
+        /** A broker with one directory, to which a plan may add this many bytes. */
+        public Storage(State state, Map<TopicPartition, Long> sizes, long room) {
+            this(state, sizes, List.of(Volume.of(sizes, room)), false);
+        }
+
+        /** The size of the largest replica that a plan may add. */
+        public long room() {
+            return volumes.stream().filter(volume -> !volume.isCordoned()).mapToLong(Volume::room).max().orElse(0);
+        }
+
+        /** Returns null if no online directory has this replica. */
+        Volume volumeOf(TopicPartition id) {
+            return volumes.stream().filter(volume -> volume.holds(id)).findFirst().orElse(null);
+        }
     }
 
     /** A cluster with empty partitions, in which every running broker takes replicas. */
@@ -63,6 +78,16 @@ public record Inventory(ClusterView view, Map<TopicPartition, List<Integer>> run
 
     boolean isOpen(int broker) {
         return view.isAlive(broker) && storageOf(broker).state == State.OPEN;
+    }
+
+    /** True if the broker stores this replica on a volume that is full or nearly full. */
+    boolean isOnLowVolume(TopicPartition id, int broker) {
+        for (Volume volume : storageOf(broker).volumes) {
+            if (volume.isLow() && volume.holds(id)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     long size(TopicPartition id, int broker) {

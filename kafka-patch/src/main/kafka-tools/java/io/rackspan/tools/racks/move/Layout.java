@@ -4,12 +4,16 @@ package io.rackspan.tools.racks.move;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
+import io.rackspan.tools.racks.move.Space.Disk;
+import io.rackspan.tools.racks.move.Space.Slot;
 
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionReplica;
 
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,27 +41,55 @@ final class Layout {
         final int rack;
         final int site;
         final boolean isOpen;
+        final boolean isFull;
         final boolean isDrained;
         final long[] load = new long[2];
         final int[] leaders = new int[2];
-        private long room;
+        private final boolean isLow;
+        private final Inventory inventory;
+        private final List<Slot> slots;
 
-        private Host(Inventory inventory, int id, int rack, int site) {
+        private Host(Inventory inventory, Space space, int id, int rack, int site) {
+            this.inventory = inventory;
             this.id = id;
             this.rack = rack;
             this.site = site;
             isOpen = inventory.isOpen(id);
+            isFull = inventory.storageOf(id).state() == Inventory.State.FULL;
             isDrained = inventory.drained().contains(id);
-            room = inventory.storageOf(id).room();
+            isLow = inventory.storageOf(id).volumes().stream().anyMatch(Volume::isLow);
+            slots = space.slots(id);
         }
 
         boolean takes(Item item) {
-            return isOpen && (item.size <= room || item.partition.replicas().contains(id));
+            return takes(item, false);
         }
 
-        /** False for a broker whose load somebody else has decided on. */
+        /** For a move that is not needed, and must not bring the next relief closer. */
+        boolean takesWithMargin(Item item) {
+            return takes(item, true);
+        }
+
+        private boolean takes(Item item, boolean keepsMargin) {
+            if (!isOpen || item.partition.replicas().contains(id)) {
+                return isOpen && !inventory.isOnLowVolume(item.id, id);
+            }
+            for (Slot slot : slots) {
+                if (keepsMargin ? slot.fitsWithMargin(item.size) : slot.fits(item.size)) {
+                    return true;
+                }
+            }
+            return false;
+        }
+
+        /** False for a broker whose load somebody else has decided on. A full broker only gives replicas. */
         boolean isBalanced() {
-            return isOpen && !isDrained;
+            return (isOpen || isFull) && !isDrained;
+        }
+
+        /** False also for a broker that is short of space, because the controller would move its leaders away. */
+        boolean sharesLeaders() {
+            return isOpen && !isDrained && !isLow;
         }
 
         int allLeaders() {
@@ -97,24 +129,29 @@ final class Layout {
     private final List<Item> items = new ArrayList<>();
     private final Set<Item> changed = new LinkedHashSet<>();
     private final int racks;
+    private final Inventory inventory;
+    private final Space space;
+
+    /** The directories of the new replicas of each changed partition, by broker. */
+    private final Map<Item, Map<Integer, Slot>> slots = new HashMap<>();
 
     /** @param weighsBytes false to count all partitions as small */
     Layout(Inventory inventory, boolean weighsBytes) {
+        this.inventory = inventory;
+        space = new Space(inventory);
         ClusterView view = inventory.view();
         List<String> names = List.copyOf(view.racks());
         racks = names.size();
         Map<String, String> siteOf = SimilarRacks.sites(names);
         List<String> sites = names.stream().map(siteOf::get).toList();
         view.brokers().forEach((id, broker) -> hosts.put(id,
-            new Host(inventory, id, names.indexOf(broker.rack()), sites.indexOf(siteOf.get(broker.rack())))));
+            new Host(inventory, space, id, names.indexOf(broker.rack()), sites.indexOf(siteOf.get(broker.rack())))));
         view.topics().values().forEach(topic -> topic.partitions().forEach(
             partition -> items.add(new Item(inventory, topic, partition))));
         double small = SMALL_SHARE * items.stream().mapToLong(item -> item.size).average().orElse(0);
         for (Item item : items) {
             item.kind = weighsBytes && item.size > small ? LARGE : SMALL;
             count(item, 1);
-            item.partition.adding().stream().filter(hosts::containsKey).forEach(
-                broker -> host(broker).room -= item.size - inventory.size(item.id, broker));
         }
     }
 
@@ -131,9 +168,18 @@ final class Layout {
         return items;
     }
 
+    Space space() {
+        return space;
+    }
+
+    /** Each new broker must take the partition. */
     void place(Item item, List<Integer> replicas) {
         count(item, -1);
         item.replicas = List.copyOf(replicas);
+        Map<Integer, Slot> own = slots.computeIfAbsent(item, __ -> new HashMap<>());
+        own.keySet().retainAll(replicas);
+        replicas.stream().filter(replica -> !item.partition.replicas().contains(replica))
+            .forEach(replica -> own.computeIfAbsent(replica, __ -> space.choose(replica, item.size)));
         count(item, 1);
         changed.add(item);
     }
@@ -144,9 +190,39 @@ final class Layout {
             if (host != null) {
                 host.load[item.kind] += sign * item.weight();
                 host.leaders[item.kind] += i == 0 ? sign : 0;
-                host.room -= item.partition.replicas().contains(host.id) ? 0 : sign * item.size;
             }
         }
+        slots.getOrDefault(item, Map.of()).values().forEach(slot -> slot.count(item.size, sign));
+        for (int replica : item.partition.replicas()) {
+            Disk disk = item.replicas.contains(replica) ? null : space.diskOf(item.id, replica);
+            if (disk != null) {
+                disk.freed += sign * bytesOn(item, replica);
+                disk.replicas -= sign;
+            }
+        }
+    }
+
+    /** The size of an existing replica once it has caught up. */
+    long bytesOn(Item item, int broker) {
+        return item.partition.isr().contains(broker) ? inventory.size(item.id, broker) : item.size;
+    }
+
+    boolean isOnLowVolume(Item item, int broker) {
+        return inventory.isOnLowVolume(item.id, broker);
+    }
+
+    /** True for a replica that is in sync or new, or whose volume the moves so far relieve. */
+    boolean willBeInSync(Item item, int broker) {
+        return item.partition.isr().contains(broker) || !item.partition.replicas().contains(broker)
+            || isOnLowVolume(item, broker) && space.diskOf(item.id, broker).isRelieved();
+    }
+
+    /** The log directory of each new replica whose broker has several. */
+    Map<TopicPartitionReplica, String> directories() {
+        Map<TopicPartitionReplica, String> found = new HashMap<>();
+        slots.forEach((item, own) -> own.values().stream().filter(space::isChoice).forEach(slot -> found.put(
+            new TopicPartitionReplica(item.id.topic(), item.id.partition(), slot.disk.broker), slot.path)));
+        return found;
     }
 
     /** The changes in the order in which they were made. A drained broker does not become the preferred leader. */
@@ -171,6 +247,28 @@ final class Layout {
             found += host(replica).rack == broker.rack ? 1 : 0;
         }
         return found;
+    }
+
+    /** True if a replica can move between these brokers, and leaves them as evenly spread over racks and sites. */
+    boolean staysSpread(PlacementScore score, Topic topic, List<Integer> replicas, Host source, Host target) {
+        if (source.rack == target.rack) {
+            return true;
+        }
+        int inRacks = 0;
+        int inSites = 0;
+        for (int replica : replicas) {
+            Host host = host(replica);
+            inRacks += (host.rack == source.rack ? 1 : 0) - (host.rack == target.rack ? 1 : 0);
+            inSites += (host.site == source.site ? 1 : 0) - (host.site == target.site ? 1 : 0);
+        }
+        return inRacks > 0 && (inSites > 0 || source.site == target.site)
+            && !score.isBetter(topic, replicas, replaced(replicas, source, target));
+    }
+
+    static List<Integer> replaced(List<Integer> replicas, Host source, Host target) {
+        List<Integer> result = new ArrayList<>(replicas);
+        result.set(result.indexOf(source.id), target.id);
+        return result;
     }
 
     /** Orders brokers by the number of these replicas in their rack, and then in their site. */

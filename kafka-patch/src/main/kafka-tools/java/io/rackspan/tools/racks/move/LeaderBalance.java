@@ -31,7 +31,8 @@ final class LeaderBalance {
 
     LeaderBalance(Layout layout) {
         this.layout = layout;
-        racks = layout.hosts().stream().filter(Host::isBalanced).collect(Collectors.groupingBy(host -> host.rack));
+        racks = layout.hosts().stream().filter(Host::sharesLeaders)
+            .collect(Collectors.groupingBy(host -> host.rack));
     }
 
     /** @param items the partitions that may be reordered */
@@ -56,7 +57,7 @@ final class LeaderBalance {
         boolean hasChanged = false;
         for (Item item : group) {
             Host leader = layout.host(item.replicas.get(0));
-            if (leader.isBalanced()) {
+            if (leader.sharesLeaders()) {
                 hasChanged |= racks.get(leader.rack).stream()
                     .filter(host -> host.allLeaders() < leader.allLeaders() - 1)
                     .sorted(Comparator.comparingInt(Host::allLeaders)).anyMatch(host -> handOver(item, host, pairs));
@@ -76,7 +77,7 @@ final class LeaderBalance {
         }
         for (int follower : item.replicas.subList(1, item.replicas.size())) {
             Deque<Item> others = pairs.get(new Pair(follower, target.id));
-            while (layout.host(follower).isBalanced() && others != null && !others.isEmpty()) {
+            while (layout.host(follower).sharesLeaders() && others != null && !others.isEmpty()) {
                 Item other = others.remove();
                 if (other.replicas.get(0) == follower) {
                     lead(item, follower);

@@ -151,33 +151,13 @@ final class LoadBalance {
         return smallest.isPresent();
     }
 
-    /** A replica changes its rack only if the partition stays spread as evenly over racks and sites. */
     private boolean mayMove(Item item, Host source, Host target) {
-        if (item.replicas.contains(target.id) || !target.takes(item)) {
-            return false;
-        }
-        if (source.rack == target.rack) {
-            return true;
-        }
-        int racks = 0;
-        int sites = 0;
-        for (int replica : item.replicas) {
-            Host host = layout.host(replica);
-            racks += (host.rack == source.rack ? 1 : 0) - (host.rack == target.rack ? 1 : 0);
-            sites += (host.site == source.site ? 1 : 0) - (host.site == target.site ? 1 : 0);
-        }
-        return racks > 0 && (sites > 0 || source.site == target.site)
-            && !score.isBetter(item.topic, item.replicas, replaced(item, source, target));
+        return !item.replicas.contains(target.id) && target.takesWithMargin(item)
+            && layout.staysSpread(score, item.topic, item.replicas, source, target);
     }
 
     private void move(Item item, Host source, Host target) {
-        layout.place(item, replaced(item, source, target));
+        layout.place(item, Layout.replaced(item.replicas, source, target));
         movable.get(target.id).of(item.replicas.get(0) == target.id).add(item);
-    }
-
-    private static List<Integer> replaced(Item item, Host source, Host target) {
-        List<Integer> replicas = new ArrayList<>(item.replicas);
-        replicas.set(replicas.indexOf(source.id), target.id);
-        return replicas;
     }
 }

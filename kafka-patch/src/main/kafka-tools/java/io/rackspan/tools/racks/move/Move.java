@@ -5,6 +5,7 @@ import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionReplica;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,6 +26,10 @@ public record Move(String topic, int partition, List<Integer> before, List<Integ
         return new TopicPartition(topic, partition);
     }
 
+    TopicPartitionReplica replica(int broker) {
+        return new TopicPartitionReplica(topic, partition, broker);
+    }
+
     /** The brokers that have to copy the partition. */
     List<Integer> added() {
         return after.stream().filter(replica -> !before.contains(replica)).toList();
@@ -42,6 +47,11 @@ public record Move(String topic, int partition, List<Integer> before, List<Integ
         return racks.size();
     }
 
+    /** The number of copies that cross between racks, because every new replica fetches from the leader. */
+    long copiesOutsideRackOf(ClusterView view, int leader) {
+        return added().stream().filter(broker -> !view.rackOf(broker).equals(view.rackOf(leader))).count();
+    }
+
     /** The number of racks that are in sync when the move ends, if this is the ISR now. */
     int inSyncSpan(ClusterView view, List<Integer> isr) {
         return view.span(after.stream().filter(each -> isr.contains(each) || !before.contains(each)).toList());
@@ -49,6 +59,10 @@ public record Move(String topic, int partition, List<Integer> before, List<Integ
 
     /** The document that kafka-reassign-partitions.sh takes. */
     public static Map<String, Object> document(List<Move> moves) {
+        return document(moves, Map.of());
+    }
+
+    static Map<String, Object> document(List<Move> moves, Map<TopicPartitionReplica, String> directories) {
         Map<String, Object> document = new LinkedHashMap<>();
         document.put("version", 1);
         document.put("partitions", moves.stream().map(move -> {
@@ -56,6 +70,10 @@ public record Move(String topic, int partition, List<Integer> before, List<Integ
             partition.put("topic", move.topic);
             partition.put("partition", move.partition);
             partition.put("replicas", move.after);
+            if (move.after.stream().map(move::replica).anyMatch(directories::containsKey)) {
+                partition.put("log_dirs",
+                    move.after.stream().map(broker -> directories.getOrDefault(move.replica(broker), "any")).toList());
+            }
             return partition;
         }).toList());
         return document;

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.move;
 
-import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.connect.Failures;
 import io.rackspan.tools.racks.connect.Invocation;
+import io.rackspan.tools.racks.move.Plan.Shortage;
+import io.rackspan.tools.racks.move.Space.Slot;
 
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionReplica;
 import org.apache.kafka.common.errors.RetriableException;
 
 import java.util.ArrayList;
@@ -20,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -42,8 +45,9 @@ final class Mover {
         /** Takes over the throttles of an earlier run, and returns its reassignments that are still running. */
         Set<TopicPartition> resume(Inventory inventory) throws ExecutionException, InterruptedException;
 
-        /** Throttles and starts the moves, and returns the reason for each one that is rejected. */
-        Map<TopicPartition, String> start(Inventory inventory, List<Move> moves)
+        /** Throttles and starts the moves into these directories, and returns the reason for each rejected one. */
+        Map<TopicPartition, String> start(Inventory inventory, List<Move> moves,
+                                          Map<TopicPartitionReplica, String> directories)
             throws ExecutionException, InterruptedException;
 
         /** Removes the throttles of moves that have ended. */
@@ -60,11 +64,18 @@ final class Mover {
     }
 
     /**
-     * @param last    the cluster at the end
-     * @param moved   the moves that have completed
-     * @param blocked the reason for each partition that has not moved
+     * @param last      the cluster at the end
+     * @param moved     the moves that have completed
+     * @param blocked   the reason for each partition that has not moved
+     * @param shortages the volumes that the last plan could not relieve
      */
-    record Outcome(Inventory last, List<Move> moved, Map<TopicPartition, String> blocked) { }
+    record Outcome(Inventory last, List<Move> moved, Map<TopicPartition, String> blocked, List<Shortage> shortages) {
+
+        /** The outcome that a dry run reports. */
+        static Outcome planned(Inventory inventory, Plan plan) {
+            return new Outcome(inventory, plan.all(), plan.blocked(), plan.shortages());
+        }
+    }
 
     private final Cluster cluster;
     private final Goal goal;
@@ -89,6 +100,9 @@ final class Mover {
     private Inventory planned;
     private Inventory now;
     private long movedBytes;
+
+    /** Brokers delete a replaced replica after a minute by default. Only then can a full one catch up. */
+    private long freeingUntilMs = Long.MIN_VALUE;
 
     /** @param batch the most replicas that a broker copies at once */
     Mover(Cluster cluster, Goal goal, int batch, Progress progress) {
@@ -120,7 +134,7 @@ final class Mover {
             blocked.putAll(outdated);
             blocked.putAll(failed);
         }
-        return new Outcome(now, List.copyOf(moved.values()), blocked);
+        return new Outcome(now, List.copyOf(moved.values()), blocked, plan.shortages());
     }
 
     /** Replaces the queue with a plan for the latest reading. */
@@ -162,7 +176,7 @@ final class Mover {
             }
             cluster.pause();
         }
-        queued.forEach((id, move) -> outdated.put(id, Objects.requireNonNullElse(delay(move),
+        queued.forEach((id, move) -> outdated.put(id, Objects.requireNonNullElse(Holdup.ofQueued(now, move),
             "the brokers that should copy it are busy with moves that do not end")));
         started.forEach((id, move) -> failed.put(id, "its reassignment keeps running, but " + stall(move)));
         queued.clear();
@@ -182,11 +196,15 @@ final class Mover {
         unreleased.clear();
         cluster.elect(Set.copyOf(unelected));
         unelected.clear();
-        next = withinBatch(next);
+        Map<Move, Map<TopicPartitionReplica, String>> chosen = nextBatch(next);
+        next = List.copyOf(chosen.keySet());
         if (!next.isEmpty()) {
-            failed.putAll(cluster.start(now, next));
+            Map<TopicPartitionReplica, String> directories = new HashMap<>();
+            chosen.values().forEach(directories::putAll);
+            failed.putAll(cluster.start(now, next, directories));
         }
-        boolean isActive = !next.isEmpty() || started.values().stream().anyMatch(move -> stall(move) == null);
+        boolean isActive = !next.isEmpty() || cluster.nowMs() < freeingUntilMs
+            || started.values().stream().anyMatch(move -> stall(move) == null);
         for (Move move : next) {
             queued.remove(move.id());
             if (failed.containsKey(move.id())) {
@@ -227,6 +245,9 @@ final class Mover {
                 moved.merge(id, move,
                     (first, last) -> new Move(id.topic(), id.partition(), first.before(), last.after()));
                 movedBytes += move.copies() * now.size(id, move.after());
+                if (move.before().stream().anyMatch(broker -> planned.isOnLowVolume(id, broker))) {
+                    freeingUntilMs = cluster.nowMs() + PATIENCE_MS;
+                }
                 if (needsElection(move, partition)) {
                     unelected.add(id);
                 }
@@ -253,6 +274,7 @@ final class Mover {
     /** Drops the queued moves that are outdated, and returns those that could start now. */
     private List<Move> admissible() {
         List<Move> found = new ArrayList<>();
+        Space space = new Space(now);
         for (Move move : List.copyOf(queued.values())) {
             TopicPartition id = move.id();
             Partition partition = now.partition(id);
@@ -263,59 +285,51 @@ final class Mover {
             } else if (!Objects.equals(now.running().get(id), planned.running().get(id))
                     || !partition.replicas().equals(planned.partition(id).replicas())) {
                 outdated.put(queued.remove(id).id(), "its replicas have changed since the plan was made");
-            } else if (move.added().stream().filter(broker -> !partition.replicas().contains(broker))
-                    .anyMatch(broker -> now.responds(broker) && !now.isOpen(broker))) {
+            } else if (newBrokers(move).stream().filter(now::responds)
+                    .anyMatch(broker -> !now.isOpen(broker) || slot(space, move, broker) == null)) {
                 outdated.put(queued.remove(id).id(), "its new broker has been cordoned or has no room");
-            } else if (delay(move) == null) {
+            } else if (Holdup.ofQueued(now, move) == null) {
                 found.add(move);
             }
         }
         return found;
     }
 
-    private List<Move> withinBatch(List<Move> candidates) {
+    /** The brokers of a move that have no replica of its partition yet. */
+    private List<Integer> newBrokers(Move move) {
+        return move.added().stream().filter(broker -> !now.partition(move.id()).replicas().contains(broker)).toList();
+    }
+
+    /** Returns null if no directory of the broker has room. */
+    private Slot slot(Space space, Move move, int broker) {
+        return space.choose(broker, now.size(move.id(), move.before()), plan.directories().get(move.replica(broker)));
+    }
+
+    /** The moves that start now, in this order, with the directories that their brokers have to be told. */
+    private Map<Move, Map<TopicPartitionReplica, String>> nextBatch(List<Move> candidates) {
         Map<Integer, Integer> copying = new HashMap<>();
         started.values().stream().filter(move -> stall(move) == null).flatMap(move -> move.added().stream())
             .forEach(broker -> copying.merge(broker, 1, Integer::sum));
-        List<Move> chosen = new ArrayList<>();
+        Space space = new Space(now);
+        Map<Move, Map<TopicPartitionReplica, String>> chosen = new LinkedHashMap<>();
         for (Move move : candidates) {
-            if (move.added().stream().allMatch(broker -> copying.getOrDefault(broker, 0) < batch)) {
+            if (move.added().stream().anyMatch(broker -> copying.getOrDefault(broker, 0) >= batch)) {
+                continue;
+            }
+            long size = now.size(move.id(), move.before());
+            List<Slot> slots = newBrokers(move).stream().map(broker -> slot(space, move, broker)).toList();
+            if (slots.stream().allMatch(slot -> slot != null && space.isClear(slot, size))) {
                 move.added().forEach(broker -> copying.merge(broker, 1, Integer::sum));
-                chosen.add(move);
+                slots.forEach(slot -> slot.count(size, 1));
+                chosen.put(move, slots.stream().filter(space::isChoice)
+                    .collect(Collectors.toMap(slot -> move.replica(slot.disk.broker), slot -> slot.path)));
             }
         }
         return chosen;
     }
 
-    /** The reason why a queued move must not start now, or null. */
-    private String delay(Move move) {
-        Partition partition = now.partition(move.id());
-        if (partition.leader() < 0) {
-            return "it has no leader";
-        }
-        if (!move.added().stream().allMatch(now::responds)) {
-            return "its new broker is down or does not respond";
-        }
-        ClusterView view = now.view();
-        int accepted = Math.max(0, view.span(move.before()) - view.span(move.after()));
-        return move.inSyncSpan(view, partition.isr()) < view.span(partition.isr()) - accepted
-            ? "fewer racks would be in sync, because a replica that stays is not" : null;
-    }
-
-    /** The reason why a started move cannot advance, or null. */
     private String stall(Move move) {
-        Partition partition = now.partition(move.id());
-        if (partition == null || !now.running().containsKey(move.id())) {
-            return null;
-        }
-        if (partition.leader() < 0) {
-            return "it has no leader";
-        }
-        if (!move.added().stream().allMatch(now.view()::isAlive)) {
-            return "its new broker is down";
-        }
-        return partition.isr().containsAll(move.added()) && !move.after().stream().allMatch(now.view()::isAlive)
-            ? "it waits for a replica that is down" : null;
+        return Holdup.ofStarted(now, move);
     }
 
     private static boolean hasReplicas(Partition partition, List<Integer> replicas) {

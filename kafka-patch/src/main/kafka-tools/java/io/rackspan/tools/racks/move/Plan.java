@@ -2,6 +2,7 @@
 package io.rackspan.tools.racks.move;
 
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionReplica;
 
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,11 +12,14 @@ import java.util.stream.Stream;
 /**
  * The result of the {@link Planner}.
  *
- * @param moves     the reassignments to start, in this order
- * @param awaited   the running reassignments that do part of the work
- * @param postponed the partitions that should move, but cannot
+ * @param moves       the reassignments to start, in this order
+ * @param awaited     the running reassignments that do part of the work
+ * @param postponed   the partitions that should move, but cannot
+ * @param directories the log directory of each new replica whose broker has several
+ * @param shortages   the volumes that a balance cannot relieve
  */
-public record Plan(List<Move> moves, List<Move> awaited, List<Postponed> postponed) {
+public record Plan(List<Move> moves, List<Move> awaited, List<Postponed> postponed,
+                   Map<TopicPartitionReplica, String> directories, List<Shortage> shortages) {
 
     public static final Plan NONE = new Plan(List.of(), List.of(), List.of());
 
@@ -47,6 +51,23 @@ public record Plan(List<Move> moves, List<Move> awaited, List<Postponed> postpon
         TopicPartition id() {
             return new TopicPartition(topic, partition);
         }
+    }
+
+    /**
+     * A volume that stays full or nearly full.
+     *
+     * @param bytes the space that it still lacks
+     * @param text  the reason, as a clause
+     */
+    public record Shortage(int broker, String directory, long bytes, String text) { }
+
+    public Plan(List<Move> moves, List<Move> awaited, List<Postponed> postponed) {
+        this(moves, awaited, postponed, Map.of(), List.of());
+    }
+
+    /** The new reassignments as kafka-reassign-partitions.sh takes them. */
+    public Map<String, Object> document() {
+        return Move.document(moves, directories);
     }
 
     /** The awaited and the new reassignments. */

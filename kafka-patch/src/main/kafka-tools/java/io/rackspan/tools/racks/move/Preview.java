@@ -89,9 +89,8 @@ final class Preview {
     }
 
     private long bytesBetweenRacks() {
-        return moves.stream()
-            .mapToLong(move -> move.copiesBetweenRacks(inventory.view()) * inventory.size(move.id(), move.before()))
-            .sum();
+        return moves.stream().mapToLong(move -> inventory.size(move.id(), move.before())
+            * move.copiesOutsideRackOf(inventory.view(), inventory.partition(move.id()).leader())).sum();
     }
 
     /** @param rate the bytes per second of each broker, or null */
@@ -99,7 +98,7 @@ final class Preview {
         long copies = moves.stream().mapToLong(Move::copies).sum();
         long reordered = moves.stream().filter(move -> move.copies() == 0).count();
         String cost = "The plan copies " + Report.count(copies, "replica") + " with " + Progress.size(bytes())
-            + ", of which " + Progress.size(bytesBetweenRacks()) + " change their rack."
+            + ", of which " + Progress.size(bytesBetweenRacks()) + " cross between racks."
             + (reordered == 0 ? "" : " " + Report.count(reordered, "partition") + " only get another leader.")
             + (rate == null || copies == 0 ? "" : " It takes at least "
             + Progress.time(Progress.seconds(Progress.missing(inventory, moves), rate)) + ".");

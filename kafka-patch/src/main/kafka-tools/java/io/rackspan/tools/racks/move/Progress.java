@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /** Tells the user how far the moves are, and how long the rest will take. */
@@ -55,12 +56,20 @@ final class Progress {
             advancedMs = nowMs;
         }
         String line = "Moved " + done + " of " + Report.count(done + open.size(), "partition") + " and "
-            + size(total - left) + " of " + size(total) + ". " + forecast(nowMs, left, seconds(missing, rate));
+            + size(total - left) + " of " + size(total) + ". "
+            + Objects.requireNonNullElse(stuck(nowMs, inventory, open), forecast(nowMs, left, seconds(missing, rate)));
         if (last == null || nowMs - lastMs >= (line.equals(last) ? UNCHANGED_EVERY_MS : EVERY_MS)) {
             lines.accept(line);
             last = line;
             lastMs = nowMs;
         }
+    }
+
+    /** Names a move that cannot advance once nothing else does, or returns null. */
+    private String stuck(long nowMs, Inventory inventory, List<Move> open) {
+        return nowMs - advancedMs < EVERY_MS ? null : open.stream()
+            .filter(move -> Holdup.ofStarted(inventory, move) != null).findFirst()
+            .map(move -> move.id() + " is stuck: " + Holdup.ofStarted(inventory, move) + ".").orElse(null);
     }
 
     /** The copies can be slower than the throttle, and new records take a part of it. */

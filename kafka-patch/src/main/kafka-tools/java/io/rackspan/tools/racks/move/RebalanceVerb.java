@@ -26,7 +26,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** rebalance: fills new brokers, or empties brokers or a rack. */
+/** rebalance: relieves full brokers and fills new ones, or empties brokers or a rack. */
 public final class RebalanceVerb implements Verb {
 
     private static final int DEFAULT_TOLERANCE = 5;
@@ -39,7 +39,7 @@ public final class RebalanceVerb implements Verb {
 
     @Override
     public String help() {
-        return "Move replicas to fill new brokers, or to empty brokers or a rack.";
+        return "Move replicas to relieve full brokers and fill new ones, or to empty brokers or a rack.";
     }
 
     @Override
@@ -75,14 +75,14 @@ public final class RebalanceVerb implements Verb {
         Goal goal = goal(inventory.view(), options, call.list("topic").isEmpty() ? topic -> true : named::contains);
         Plan plan = plan(inventory, goal, options);
         Preview preview = new Preview(inventory, plan.all(), goal.topics());
-        Outcome outcome = new Outcome(inventory, plan.all(), plan.blocked());
+        Outcome outcome = Outcome.planned(inventory, plan);
         if (inventory.view().level() == 1 && !plan.moves().isEmpty()) {
             System.err.println("Warning: At rackspan.version 1, the leader changes of these moves can lose records "
                 + "that were acknowledged with acks=min.insync.replicas or acks.all.scope.");
         }
         String file = options.getString("plan_file");
         if (file != null && !plan.moves().isEmpty()) {
-            ReassignmentFile.write(PLAN_FILE, Path.of(file), Move.document(plan.moves()));
+            ReassignmentFile.write(PLAN_FILE, Path.of(file), plan.document());
         } else if (!isDryRun(options)) {
             if (!plan.all().isEmpty()) {
                 preview.sentences(pace.rate()).forEach(System.err::println);

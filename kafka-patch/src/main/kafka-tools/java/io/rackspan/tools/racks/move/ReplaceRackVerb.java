@@ -59,7 +59,7 @@ public final class ReplaceRackVerb implements Verb {
         Plan plan = plan(inventory, goal);
         Preview preview = new Preview(inventory, plan.all(), goal.topics());
         if (options.getBoolean("dry_run")) {
-            return print(call, goal.brokers(), new Outcome(inventory, plan.all(), plan.blocked()), preview, false);
+            return print(call, goal.brokers(), Outcome.planned(inventory, plan), preview, false);
         }
         if (!Collections.disjoint(view.brokersIn(List.of(goal.rack())), call.output().reach().silent())) {
             throw new KafkaException(call.output().reach().describe() + " Run this where the new brokers respond");

@@ -4,7 +4,6 @@ package io.rackspan.tools.racks.preflight;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.clients.admin.ReplicaInfo;
@@ -17,6 +16,7 @@ import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.Verdict;
 import io.rackspan.tools.racks.common.Report;
+import io.rackspan.tools.racks.connect.BrokerReserve;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -35,9 +35,6 @@ import static io.rackspan.common.ReserveConfigs.RESERVE_PERCENT;
 record PlannedReserves(List<Directory> directories) {
 
     static final PlannedReserves NONE = new PlannedReserves(List.of());
-
-    /** The end of the setting's documentation in 4.3.1-4, whose reserve always has its full size. */
-    private static final String ALWAYS_FIXED = "</code> gives a smaller one.";
 
     /** A broker measures its directories one after the other, while it writes to them. */
     private static final long SAME_FREE_BYTES = 16L << 20;
@@ -88,7 +85,7 @@ record PlannedReserves(List<Directory> directories) {
         if (enable == null || !Boolean.parseBoolean(enable.value())) {
             return List.of();
         }
-        ReserveRule rule = rule(config.get(RESERVE_BYTES), config.get(RESERVE_PERCENT));
+        ReserveRule rule = BrokerReserve.rule(config);
         Map<String, LogDirDescription> measured = new TreeMap<>(described);
         measured.values().removeIf(each -> each.totalBytes().isEmpty() || each.usableBytes().isEmpty());
         List<Directory> found = new ArrayList<>();
@@ -103,13 +100,6 @@ record PlannedReserves(List<Directory> directories) {
             }
         });
         return found;
-    }
-
-    private static ReserveRule rule(ConfigEntry bytes, ConfigEntry percent) {
-        boolean isFixed = bytes.source() != ConfigSource.DEFAULT_CONFIG
-            || percent.source() != ConfigSource.DEFAULT_CONFIG
-            || String.valueOf(bytes.documentation()).endsWith(ALWAYS_FIXED);
-        return new ReserveRule(Long.parseLong(bytes.value()), Integer.parseInt(percent.value()), isFixed);
     }
 
     /** The response names no volumes, so directories with the same size and free space count as one. */
