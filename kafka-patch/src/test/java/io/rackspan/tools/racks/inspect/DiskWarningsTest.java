@@ -78,6 +78,19 @@ final class DiskWarningsTest {
     }
 
     @Test
+    void recordsAreToBeDeletedOnlyWhereThatHelps() throws Exception {
+        LowSpace space = new LowSpace(1, "/disk", Uuid.randomUuid(), 1 << 20, 64 << 20, true);
+        for (long stored : List.of(0L, 32L << 20, 64L << 20)) {
+            CapturedOutput output =
+                status(new DiskWarnings(List.of(), List.of(space), List.of(), Map.of(space, stored)), 1, 2, 3);
+            output.assertContains("log.dir.reserve.bytes", "rebalance --dry-run");
+            boolean helps = stored == space.reserveBytes();
+            output.assertContains(helps ? "delete records" : "remove other files");
+            output.assertOmits(helps ? "remove other files" : "delete records");
+        }
+    }
+
+    @Test
     void directoryThatFailedForLackOfSpaceIsNotToBeReplaced() throws Exception {
         CapturedOutput output = low(true, new BadDirectory(1, "/disk", BadDirectory.FAILED));
         output.assertContains("has failed, and its disk is full");

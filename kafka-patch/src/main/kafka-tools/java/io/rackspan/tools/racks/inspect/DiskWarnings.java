@@ -1,24 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.inspect;
 
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeLogDirsOptions;
+import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.common.protocol.Message;
 
+import io.rackspan.common.ReserveConfigs;
+import io.rackspan.common.ReserveRule;
 import io.rackspan.failover.BadDirectory;
 import io.rackspan.failover.LowSpace;
 import io.rackspan.failover.SlowDirectory;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.Report;
+import io.rackspan.tools.racks.move.Volume;
 
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Turns the brokers' reports on their log directories into warnings, the most urgent first. */
-record DiskWarnings(List<BadDirectory> bad, List<LowSpace> low, List<SlowDirectory> slow) {
+/**
+ * Turns the brokers' reports on their log directories into warnings, the most urgent first.
+ *
+ * @param stored the size of the logs in each directory with little space, if it is known
+ */
+record DiskWarnings(List<BadDirectory> bad, List<LowSpace> low, List<SlowDirectory> slow, Map<LowSpace, Long> stored) {
 
     private static final String STALLED_WRITES = "stalled-writes";
     private static final String FULL = "full-directory";
@@ -28,11 +41,38 @@ record DiskWarnings(List<BadDirectory> bad, List<LowSpace> low, List<SlowDirecto
     private static final int SLOW_PERCENT = 10;
     private static final int SLOW_FACTOR = 3;
 
-    private static final String FREE_SPACE = "Enlarge the volume, or delete records that you no longer need by "
+    private static final int SIZES_TIMEOUT_MS = 3000;
+
+    private static final String DELETE_RECORDS = "Enlarge the volume, or delete records that you no longer need by "
         + "lowering retention.ms or with kafka-delete-records.sh. Do not delete segment files.";
+    private static final String SETTINGS = ReserveConfigs.RESERVE_BYTES + " and " + ReserveConfigs.RESERVE_PERCENT
+        + " set the reserve, and " + ReserveConfigs.RESERVE_ENABLE + "=false turns it off.";
+
+    DiskWarnings(List<BadDirectory> bad, List<LowSpace> low, List<SlowDirectory> slow) {
+        this(bad, low, slow, Map.of());
+    }
 
     static DiskWarnings in(Message response) {
         return new DiskWarnings(BadDirectory.in(response), LowSpace.in(response), SlowDirectory.in(response));
+    }
+
+    /** Asks the brokers with little space for the size of their logs. */
+    DiskWarnings withSizes(Admin admin) throws InterruptedException {
+        List<LowSpace> asked = low.stream().filter(each -> !isUnusable(each.broker(), each.path())).toList();
+        var responses = admin.describeLogDirs(asked.stream().map(LowSpace::broker).distinct().toList(),
+            new DescribeLogDirsOptions().timeoutMs(SIZES_TIMEOUT_MS)).descriptions();
+        Map<LowSpace, Long> sizes = new HashMap<>();
+        for (LowSpace space : asked) {
+            try {
+                LogDirDescription directory = responses.get(space.broker()).get().get(space.path());
+                if (directory != null && directory.error() == null) {
+                    sizes.put(space, Volume.storedBytes(directory));
+                }
+            } catch (ExecutionException e) {
+                continue; // The warning is still true without the size, and gives the general advice.
+            }
+        }
+        return new DiskWarnings(bad, low, slow, sizes);
     }
 
     /** The summary of the first warning about a disk that affects writes, which the metadata does not show. */
@@ -84,12 +124,24 @@ record DiskWarnings(List<BadDirectory> bad, List<LowSpace> low, List<SlowDirecto
                 + "disk only if it is broken."));
     }
 
-    private static void addLow(Output output, LowSpace space) {
+    private void addLow(Output output, LowSpace space) {
         String sizes = Report.size(space.freeBytes()) + " are free, and the reserve is "
             + Report.size(space.reserveBytes()) + ". ";
         output.warn(space.isFull() ? FULL : "filling-directory", name(space.broker(), space.path())
             + (space.isFull() ? " is full: " + sizes + "Its partitions reject writes unless replicas with room can "
-                + "take over. " : " is nearly full: " + sizes) + FREE_SPACE);
+                + "take over. " : " is nearly full: " + sizes) + remedy(space) + " " + SETTINGS
+            + " To move its replicas to brokers with room, add brokers if needed, and start with: "
+            + output.command("rebalance", "--dry-run"));
+    }
+
+    /** Deleting records is no remedy if there are next to none, or if deleting all would not free the reserve. */
+    private String remedy(LowSpace space) {
+        Long bytes = stored.get(space);
+        if (bytes == null || bytes >= Math.min(ReserveRule.MIN_BYTES, space.reserveBytes())
+                && bytes + space.freeBytes() >= space.reserveBytes()) {
+            return DELETE_RECORDS;
+        }
+        return "It holds only " + Report.size(bytes) + " of records, so remove other files or enlarge the volume.";
     }
 
     private void addSlow(Output output, SlowDirectory directory, ClusterView view, List<Integer> running) {

@@ -54,7 +54,7 @@ public final class NodeWarnings {
         try {
             Collection<Node> running =
                 call.admin().describeCluster(new DescribeClusterOptions().timeoutMs(TIMEOUT_MS)).nodes().get();
-            DiskWarnings disks = read(call, running);
+            DiskWarnings disks = read(call, running).withSizes(call.admin());
             report.accept(disks, running.stream().map(Node::id).toList());
             return view.withBlockedDisks(disks.blockedBrokers());
         } catch (IOException | ExecutionException e) {
