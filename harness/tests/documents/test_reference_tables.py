@@ -122,7 +122,7 @@ def test_every_verb_of_kafka_racks_has_a_section() -> None:
 def test_every_json_field_of_kafka_racks_is_documented() -> None:
     written = set(re.findall(r"\.put\(\"(\w+)\",", _tool_source()))
     documented = set(re.findall(r"`(\w+)`", read("docs/reference/kafka-racks.md").partition("## JSON output")[2]))
-    assert written - documented == {"version"}  # a field of Kafka's reassignment file, which `audit --repair` writes
+    assert written - documented == {"version", "log_dirs"}  # fields of Kafka's reassignment file
 
 
 def test_sample_output_of_kafka_racks_has_real_columns() -> None:
