@@ -7,6 +7,7 @@ import re
 import signal
 import subprocess
 import sys
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -87,6 +88,20 @@ def test_signals_and_input_reach_the_server_and_its_exit_code_is_kept(tmp_path: 
             _wait_printed(tmp_path / "output", str(number))
         outer.communicate(b"%d\n" % code, timeout=STUCK)
         assert outer.returncode == code
+
+
+def test_a_burst_of_signals_does_not_end_the_container_before_the_server(tmp_path: Path) -> None:
+    """The end of the first process kills all others, so a broker would lose its clean shutdown."""
+    with _container(tmp_path / "output") as (outer, first):
+        for _ in range(2000):
+            os.kill(first, signal.SIGTERM)
+            os.kill(first, signal.SIGHUP)
+            time.sleep(0.0001)  # spreads the signals over the states of the first process
+        os.kill(first, signal.SIGUSR1)
+        seen = str(signal.SIGUSR1)
+        wait_for("the last signal", lambda: seen in (tmp_path / "output").read_text().split(), STUCK, every=0.02)
+        outer.communicate(b"7\n", timeout=STUCK)
+        assert outer.returncode == 7
 
 
 def test_a_killed_server_ends_the_container(tmp_path: Path) -> None:

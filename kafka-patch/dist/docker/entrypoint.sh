@@ -11,18 +11,17 @@ set -euo pipefail
 # supervise COMMAND: runs it as a child, passes signals on to it, and ends with its exit code. Bash reaps every other
 # child meanwhile. The first process of a container inherits all orphans, and a JVM would keep them as zombies.
 supervise() {
-  local name code signalled=yes
+  local name
   for name in HUP INT QUIT TERM USR1 USR2; do
     # shellcheck disable=SC2064 # The name is meant to expand now.
-    trap "signalled=yes; [ -n \"\${!:-}\" ] || exit $((128 + $(kill -l $name))); kill -s $name \$! 2> /dev/null || true" $name
+    trap "[ -n \"\${!:-}\" ] || exit $((128 + $(kill -l $name))); kill -s $name \$! 2> /dev/null || true" $name
   done
   # A background command would ignore these two signals, and have no input.
   (trap - INT QUIT && exec "$@") <&0 &
-  while [ -n "$signalled" ]; do # a signal interrupts the wait
-    signalled='' code=0
-    wait $! || code=$?
-  done
-  exit "$code"
+  # A signal interrupts the wait. Ending before the child would kill it, so only its absence ends the loop.
+  while kill -0 $! 2> /dev/null; do wait $! || true; done
+  wait $!
+  exit
 }
 
 if [ $$ -eq 1 ]; then supervise "$BASH" "$0" "$@"; fi
