@@ -28,7 +28,7 @@
         <allow pkg="io\.rackspan\.tools\.racks\.(common|connect|quorum|degrade|move|inspect)" regex="true"/>
     </subpackage>
     <subpackage name="roll">
-        <allow pkg="io\.rackspan\.tools\.racks\.(common|connect|inspect|roll)" regex="true"/>
+        <allow pkg="io\.rackspan\.tools\.racks\.(common|connect|drain|inspect|roll)" regex="true"/>
     </subpackage>
     <subpackage name="autopilot">
         <allow pkg="io\.rackspan\.tools\.racks\.(common|connect|drain|degrade|autopilot)" regex="true"/>

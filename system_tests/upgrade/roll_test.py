@@ -30,7 +30,8 @@ class Roll(RackTest):
     def test_a_stock_cluster_is_upgraded_without_a_rejected_write(self) -> None:
         """The user `operator` has the documented ACLs, and `team` has them only for one topic."""
         users = ["operator", "team"]
-        spec = self.spec("a:2,b:1,c:1", 3, "stock", users=users, settings=PATIENT, backend="local")
+        settings = PATIENT | {"auto.leader.rebalance.enable": "false"}
+        spec = self.spec("a:2,b:1,c:1", 3, "stock", users=users, settings=settings, backend="local")
         with self.racks(spec, RESTARTS, shared=False) as kafka:
             self.kafka, self.requests, self.served = kafka, self.folder / "requests", 0
             self.requests.write_text("")
@@ -60,7 +61,8 @@ class Roll(RackTest):
                 self.restart(resumed, {"b1"})
                 self.restart(resumed, {"c1"})
                 self.restart_controllers(resumed)
-                assert result(resumed, 0)["remaining"] == []
+                done = result(resumed, 0)
+                assert (done["remaining"], done["leadersNotReturned"]) == ([], 0), done
 
             assert len(self.requested()) == len(before) + 2, self.requested()
             assert not set(before.values()) & set(kafka.processes().values())
@@ -112,12 +114,23 @@ class Roll(RackTest):
     def restart(self, tool: subprocess.Popen[str], expected: set[str]) -> None:
         """Requires these nodes to be the next step, and restarts them from this build."""
         assert self.wait_requested(tool, len(expected)) == expected
+        self.expect_preferred_leaders()
         upgrade(self.kafka, sorted(expected))
+
+    def expect_preferred_leaders(self) -> None:
+        """Kafka's own balancing is off, so only the roll can have returned them. The broker that is asked may lag."""
+
+        def probe() -> bool | Pending:
+            displaced = [each for each in self.kafka.kafka.view().partitions if each.leader != each.replicas[0]]
+            return not displaced or Pending(str(displaced))
+
+        wait_for("the preferred leaders", probe, 30)
 
     def restart_controllers(self, tool: subprocess.Popen[str]) -> None:
         """Requires the active controller to wait for the others."""
         for left in reversed(range(len(self.kafka.plan.controllers))):
             (name,) = self.wait_requested(tool, 1)
+            self.expect_preferred_leaders()
             assert not left or name != self.kafka.kafka.select("controller")[0].name
             upgrade(self.kafka, [name])
 

@@ -12,6 +12,8 @@ import io.rackspan.tools.racks.common.CapturedOutput;
 import io.rackspan.tools.racks.common.Views;
 import io.rackspan.tools.racks.connect.NoQuorumException;
 
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.MockTime;
 
 import java.io.ByteArrayOutputStream;
@@ -29,6 +31,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -57,8 +60,14 @@ final class FakeRollCluster implements RollCluster, RestartCommand {
     final List<Integer> terminated = new ArrayList<>();
     final Set<Integer> firewalled = new HashSet<>();
     final Set<String> neverInSync = new HashSet<>();
+    final Set<Integer> drained = new HashSet<>();
+    final Set<Integer> fullDisks = new HashSet<>();
+    final List<TopicPartition> elections = new ArrayList<>();
+    final Map<TopicPartition, Integer> leaders = new HashMap<>();
     final ByteArrayOutputStream progress = new ByteArrayOutputStream();
     Function<Target, Script> script = __ -> Script.NORMAL;
+    Supplier<KafkaException> electionFailure = () -> null;
+    List<Integer> silent = List.of();
     Access access = Access.FULL;
     int level = 3;
     int active;
@@ -152,8 +161,8 @@ final class FakeRollCluster implements RollCluster, RestartCommand {
         SortedMap<String, Topic> current = new TreeMap<>();
         topics.forEach((name, topic) -> current.put(name,
             new Topic(name, topic.own(), topic.partitions().stream().map(each -> current(topic, each)).toList())));
-        return new Observation(new ClusterView((short) level, true, brokers, Map.of(), current, voters),
-            new TreeMap<>(members), active, List.of(), access);
+        return new Observation(new ClusterView((short) level, true, brokers, Map.of(), current, voters)
+            .withBlockedDisks(fullDisks), new TreeMap<>(members), active, silent, access);
     }
 
     private Partition current(Topic topic, Partition partition) {
@@ -161,8 +170,25 @@ final class FakeRollCluster implements RollCluster, RestartCommand {
             .filter(id -> isInSync(id) && !neverInSync.contains(topic.name() + "@" + id)).toList();
         assertTrue(isr.size() >= Integer.parseInt(topic.own().getOrDefault(Views.MIN_REPLICAS, "0")),
             () -> topic.name() + " rejects writes after the commands " + commands);
-        return new Partition(partition.index(), isr.isEmpty() ? -1 : isr.get(0), partition.replicas(), isr, List.of(),
-            List.of());
+        int leader = leaders.compute(new TopicPartition(topic.name(), partition.index()),
+            (__, last) -> last != null && isr.contains(last) ? last : isr.isEmpty() ? -1 : isr.get(0));
+        return new Partition(partition.index(), leader, partition.replicas(), isr, List.of(), List.of());
+    }
+
+    @Override
+    public Set<Integer> drained() {
+        return drained;
+    }
+
+    @Override
+    public void elect(Set<TopicPartition> partitions) {
+        elections.addAll(partitions);
+        KafkaException failure = electionFailure.get();
+        if (failure != null) {
+            throw failure;
+        }
+        partitions.forEach(id ->
+            leaders.put(id, topics.get(id.topic()).partitions().get(id.partition()).replicas().get(0)));
     }
 
     private void advance() throws InterruptedException {

@@ -5,7 +5,10 @@ import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Voter;
 import io.rackspan.protocol.Racks;
 import io.rackspan.tools.racks.common.UsageException;
+import io.rackspan.tools.racks.connect.AccessCheck;
 import io.rackspan.tools.racks.connect.Invocation;
+import io.rackspan.tools.racks.drain.AdminDrainCluster;
+import io.rackspan.tools.racks.drain.DrainMarks;
 import io.rackspan.tools.racks.inspect.NodeWarnings;
 
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
@@ -15,6 +18,10 @@ import org.apache.kafka.clients.admin.QuorumInfo.ReplicaState;
 import org.apache.kafka.clients.admin.RaftVoterEndpoint;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
 import java.util.HashMap;
 import java.util.List;
@@ -22,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
@@ -102,5 +110,20 @@ final class AdminRollCluster implements RollCluster {
             watch.awaitFirstAttempt();
         }
         return Map.copyOf(watches);
+    }
+
+    @Override
+    public Set<Integer> drained() throws ExecutionException, InterruptedException {
+        ConfigResource cluster = new ConfigResource(ConfigResource.Type.BROKER, "");
+        return DrainMarks.in(call.admin().describeConfigs(List.of(cluster)).all().get().get(cluster));
+    }
+
+    @Override
+    public void elect(Set<TopicPartition> partitions) throws ExecutionException, InterruptedException {
+        // The controller would log a rejected request as an error.
+        if (!AccessCheck.isAllowedOnCluster(call.admin(), AclOperation.ALTER)) {
+            throw new ClusterAuthorizationException("This user may not elect leaders");
+        }
+        new AdminDrainCluster(call).elect(partitions);
     }
 }

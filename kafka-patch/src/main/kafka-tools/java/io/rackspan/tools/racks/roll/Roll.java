@@ -46,6 +46,7 @@ final class Roll {
     private final RollOptions options;
     private final Progress progress;
     private final Time time;
+    private final LeaderReturn leaders;
     private final List<Step> steps = new ArrayList<>();
     private Observation now;
     private Step next;
@@ -59,6 +60,11 @@ final class Roll {
         this.options = options;
         this.progress = progress;
         this.time = time;
+        leaders = new LeaderReturn(cluster, progress, time);
+    }
+
+    int leadersNotReturned() {
+        return leaders.notReturned();
     }
 
     /** The steps that this run has begun, or in a dry run would take. */
@@ -209,7 +215,7 @@ final class Roll {
         }
     }
 
-    /** Waits until the restarted nodes have been back for {@link #SETTLE_MS}. */
+    /** Waits until the restarted nodes have been back for {@link #SETTLE_MS}, and returns their leaders. */
     private void awaitRecovery(Map<Integer, StopEvidence> evidence)
             throws RollFailure, InterruptedException, UsageException {
         List<Integer> ids = state.restarted().stream().filter(id -> !options.skipped().contains(id)).toList();
@@ -228,6 +234,7 @@ final class Roll {
             return time.hiResClockMs() - backSinceMs >= SETTLE_MS ? null
                 : new RollFailure(Kind.NOT_BACK, ids, "The restarted nodes have only just caught up.");
         });
+        leaders.to(ids, now); // A roll that is interrupted here repeats this when it resumes.
         state.markFinished(ids);
         progress.event("Back in sync: " + String.join(", ", ids.stream().map(this::name).toList()) + ". "
             + Report.count(remaining().size(), "node") + " left.");

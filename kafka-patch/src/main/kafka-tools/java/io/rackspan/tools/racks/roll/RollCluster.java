@@ -3,12 +3,15 @@ package io.rackspan.tools.racks.roll;
 
 import io.rackspan.tools.racks.common.UsageException;
 
+import org.apache.kafka.common.TopicPartition;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 
-/** The ways in which a roll observes the cluster. It changes nothing through them. */
+/** The ways in which a roll observes the cluster, and its only change: the election of preferred leaders. */
 interface RollCluster {
 
     /**
@@ -43,4 +46,10 @@ interface RollCluster {
 
     /** Starts to watch the ports of these nodes, and returns when it is known which are open. */
     Map<Integer, Port> watch(List<Member> members) throws InterruptedException;
+
+    /** The brokers that drain has marked. */
+    Set<Integer> drained() throws ExecutionException, InterruptedException;
+
+    /** Asks for the preferred leaders of these partitions. A later reading shows which were elected. */
+    void elect(Set<TopicPartition> partitions) throws ExecutionException, InterruptedException;
 }

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
  * @param failure null if the roll is complete, or if a dry run found nothing that would stop it
  */
 record RollReport(RollOptions options, RollState state, List<Step> steps, List<Integer> remaining,
-                  RollFailure failure) {
+                  int leadersNotReturned, RollFailure failure) {
 
     static final String RESUME = "Repeat the command with --resume to continue with the unfinished nodes.";
 
@@ -45,8 +45,9 @@ record RollReport(RollOptions options, RollState state, List<Step> steps, List<I
             }
         } else if (options.dryRun()) {
             report.next("Repeat the command without --dry-run.");
-        } else {
-            report.next("Kafka moves leadership back within minutes. To do that now:", output.kafkaCommand(
+        } else if (leadersNotReturned > 0) {
+            report.note("The roll could not return " + Report.count(leadersNotReturned, "leader") + ".");
+            report.next("By default, Kafka moves leadership back within minutes. To do that now:", output.kafkaCommand(
                 "kafka-leader-election.sh", "--election-type", "preferred", "--all-topic-partitions"));
         }
         if (!options.skipped().isEmpty()) {
@@ -133,6 +134,7 @@ record RollReport(RollOptions options, RollState state, List<Step> steps, List<I
         document.put("finished", state.finished());
         document.put("remaining", remaining);
         document.put("skipped", options.skipped());
+        document.put("leadersNotReturned", leadersNotReturned);
         Map<String, Object> cause = new LinkedHashMap<>();
         if (failure != null) {
             cause.put("kind", failure.kind);

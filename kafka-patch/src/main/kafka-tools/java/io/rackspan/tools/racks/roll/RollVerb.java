@@ -121,7 +121,8 @@ public final class RollVerb implements Verb {
         } catch (RollFailure e) {
             failure = e;
         }
-        return new RollReport(options, state, roll.steps(), roll.remaining(), failure).print(output);
+        return new RollReport(options, state, roll.steps(), roll.remaining(), roll.leadersNotReturned(), failure)
+            .print(output);
     }
 
     static RollOptions options(Namespace given) throws UsageException {
