@@ -33,9 +33,14 @@ def topic_acl(user: str, topic: str, operation: AclOperation) -> AclBinding:
     return _acl(user, ResourceType.TOPIC, topic, operation)
 
 
-def denied_prefix(user: str, prefix: str) -> AclBinding:
-    """An ACL that denies everything on the topics with this prefix."""
-    pattern = (ResourceType.TOPIC, prefix, ResourcePatternType.PREFIXED)
+def all_transactional_ids(user: str) -> AclBinding:
+    """An ACL that allows a user to describe every transaction."""
+    return _acl(user, ResourceType.TRANSACTIONAL_ID, "*", AclOperation.DESCRIBE)
+
+
+def denied_prefix(user: str, prefix: str, kind: ResourceType = ResourceType.TOPIC) -> AclBinding:
+    """An ACL that denies everything on the resources with this prefix."""
+    pattern = (kind, prefix, ResourcePatternType.PREFIXED)
     return AclBinding(*pattern, f"User:{user}", "*", AclOperation.ALL, AclPermissionType.DENY)
 
 

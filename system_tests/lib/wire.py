@@ -75,21 +75,27 @@ def new_producer_id(endpoint: str) -> int:
     return wait_for(f"a producer id from {endpoint}", ask, _SECONDS)[0]
 
 
-def produce_sequence(endpoint: str, topic: str, producer_id: int, sequence: int) -> tuple[int, int]:
-    """Sends one record of an idempotent producer to partition 0 with acks=all. Returns the error code and offset."""
+def produce_sequence(
+    endpoint: str, topic: str, producer_id: int, sequence: int, transactional_id: str = "", timestamp: int | None = None
+) -> tuple[int, int]:
+    """Sends one record of an idempotent producer to partition 0 with acks=all. Returns the error code and offset.
+
+    With a transactional id, the record opens a transaction of which no coordinator is told.
+    """
     batch = DefaultRecordBatchBuilder(
         magic=2,
         compression_type=0,
-        is_transactional=False,
+        is_transactional=bool(transactional_id),
         producer_id=producer_id,
         producer_epoch=0,
         base_sequence=sequence,
         batch_size=1024,
     )
-    batch.append(offset=0, timestamp=None, key=None, value=str(sequence).encode(), headers=[])
+    batch.append(offset=0, timestamp=timestamp, key=None, value=str(sequence).encode(), headers=[])
     partition = struct.pack(">i", 0) + _compact(bytes(batch.build())) + b"\0"
     topics = b"\2" + _compact(topic.encode()) + b"\2" + partition + b"\0"
-    body = b"\0" + struct.pack(">hi", -1, _SECONDS * 1000) + topics + b"\0"
+    owner = _compact(transactional_id.encode()) if transactional_id else b"\0"
+    body = owner + struct.pack(">hi", -1, _SECONDS * 1000) + topics + b"\0"
     address, _, port = endpoint.partition(":")
     with socket.create_connection((address, int(port)), _SECONDS) as s:
         r = _Reader(_ask(s, _PRODUCE, 9, body, flexible=True))

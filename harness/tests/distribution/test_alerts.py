@@ -24,7 +24,7 @@ from harness.tests.support.limits import STUCK
 
 MONITORING = project_root() / "kafka-patch" / "dist" / "config" / "monitoring"
 ALERTS = MONITORING / "rackspan-alerts.yml"
-CASES = Path(__file__).with_name("alerts.yml")
+CASES = sorted(Path(__file__).parent.glob("alerts*.yml"))
 PAGE = project_root() / "docs" / "operations" / "alerts.md"
 
 
@@ -42,7 +42,7 @@ def promtool(*arguments: str) -> str:
 
 def test_rules_are_valid_and_fire_when_they_should() -> None:
     promtool("check", "rules", *map(str, sorted(MONITORING.glob("*.yml"))))
-    assert "SUCCESS" in promtool("test", "rules", str(CASES))
+    assert "SUCCESS" in promtool("test", "rules", *map(str, CASES))
 
 
 @pytest.mark.cluster
@@ -84,7 +84,8 @@ def test_monitoring_without_prometheus_is_refused_before_anything_starts(
 
 
 def test_every_alert_has_a_case_that_fires_and_one_that_does_not() -> None:
-    tests = [test for case in yaml.safe_load(CASES.read_text())["tests"] for test in case.get("alert_rule_test", ())]
+    cases = [case for file in CASES for case in yaml.safe_load(file.read_text())["tests"]]
+    tests = [test for case in cases for test in case.get("alert_rule_test", ())]
     named = {rule["alert"] for rule in rules(ALERTS)}
     assert {test["alertname"] for test in tests if test["exp_alerts"]} == named
     quiet = {test["alertname"] for test in tests if not test["exp_alerts"]}

@@ -123,6 +123,26 @@ groups:
             Broker {{ $labels.node }} constantly has at least {{ $value }} acknowledged records that consumers cannot
             read yet. At level 1 of rackspan.version, a leader election can lose them. Find the slow in-sync follower.
           runbook_url: docs/operations/alerts.md#rackspanexposure
+      # Kafka judges by the timestamps of the records, so a job that processes old records looks late too. The alert
+      # therefore stays silent if the broker's last stable offsets show that its transactions keep ending.
+      - alert: RackspanTransactionHangs
+        expr: |
+          kafka_server_ReplicaManager_PartitionsWithLateTransactionsCount > 0
+          unless on (job, cluster, namespace, node) (
+            kafka_cluster_Partition_LastStableOffsetLag
+            unless on (job, cluster, namespace, node) (
+              min_over_time(kafka_cluster_Partition_LastStableOffsetLag[15m]) > 0
+              and resets(kafka_cluster_Partition_LastStableOffsetLag[15m]) == 0
+            )
+          )
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: A hanging transaction blocks consumers
+          description: >-
+            Broker {{ $labels.node }} leads {{ $value }} partition(s) with a transaction that is open beyond the longest
+            timeout. Run kafka-racks.sh status, and then kafka-transactions.sh find-hanging.
+          runbook_url: docs/operations/alerts.md#rackspantransactionhangs
       # Every job has `up`, so only the job `kafka` and the jobs with Rackspan brokers count. The second operand of `or`
       # finds racks whose targets service discovery has removed.
       - alert: RackspanRackDown

@@ -30,14 +30,16 @@ final class StatusReport {
     private final List<Topic> topics;
     private final List<Topic> degraded;
     private final Outage outage;
+    private final StuckTransactions transactions;
     private final Output output;
 
-    StatusReport(ClusterView view, List<Impact> impacts, Output output) {
+    StatusReport(ClusterView view, List<Impact> impacts, StuckTransactions transactions, Output output) {
         this.view = view;
         this.impacts = impacts;
         this.topics = impacts.stream().map(Impact::topic).toList();
         this.degraded = topics.stream().filter(topic -> DegradeVerb.of(topic) != null).toList();
         this.outage = new Outage(view, topics, output.reach());
+        this.transactions = transactions;
         this.output = output;
     }
 
@@ -56,6 +58,7 @@ final class StatusReport {
         boolean isHealthy = problems.isEmpty() && degraded.isEmpty() && hasQuorum();
         outage.sentences().forEach(isHealthy ? report::note : report::cause);
         problems.forEach(impact -> report.finding(impact.describe(), impact.topic().name()));
+        transactions.addFindings(report);
         degraded.forEach(topic -> report.finding(DegradeVerb.describe(view, topic), topic.name()));
         topics.forEach(topic -> addElectableSets(report, topic));
         atEdge.forEach(topic -> report.finding("writes stop if one more rack fails", topic));
@@ -66,6 +69,7 @@ final class StatusReport {
             WeakInternalTopics.in(view).addTo(report);
         }
         addSteps(report);
+        transactions.addSteps(report, output);
         if (isHealthy && !atEdge.isEmpty()) {
             report.next("See the effect of losing each rack:", output.command("what-if", "--all-racks", "1"));
         }
@@ -103,6 +107,7 @@ final class StatusReport {
         if (!degraded.isEmpty()) {
             parts.add(degraded.size() + (degraded.size() == 1 ? " is" : " are") + " degraded");
         }
+        transactions.clause().ifPresent(parts::add);
         return quorum + String.join("; ", parts) + ".";
     }
 

@@ -22,6 +22,8 @@ import io.rackspan.tools.racks.connect.Invocation;
 import io.rackspan.tools.racks.connect.Verb;
 import io.rackspan.tools.racks.degrade.DegradeVerb;
 
+import org.apache.kafka.common.utils.Time;
+
 import net.sourceforge.argparse4j.inf.ArgumentParser;
 
 import java.util.ArrayList;
@@ -34,6 +36,8 @@ import java.util.function.Predicate;
 
 /** status: which topics refuse and why, which are one rack from it, and how many racks may be lost. */
 public final class StatusVerb implements Verb {
+
+    private static final int TRANSACTIONS_TIMEOUT_MS = 10_000;
 
     private record Row(Partition partition, Prediction now, RackFailures failures) {
 
@@ -76,7 +80,7 @@ public final class StatusVerb implements Verb {
 
     @Override
     public String help() {
-        return "Show which topics reject writes, why, and what to do next.";
+        return "Show which topics reject writes or block readers, why, and what to do next.";
     }
 
     @Override
@@ -89,7 +93,12 @@ public final class StatusVerb implements Verb {
         ClusterReader.Snapshot snapshot = call.snapshot();
         ClusterView view = NodeWarnings.addDisks(call, call.located(snapshot.view()));
         QuorumWarnings.read(call, view).addTo(call.output(), view, call.output().isJson());
-        return run(view, call.selectedTopics(view), snapshot.unenforced(), call.output());
+        Collection<Topic> topics = call.selectedTopics(view);
+        TransactionCluster cluster = new AdminTransactionCluster(call.admin(), call.connection().gateway().id(),
+            snapshot.reach().silent(), TRANSACTIONS_TIMEOUT_MS);
+        StuckTransactions transactions =
+            new TransactionCheck(cluster, call.output(), Time.SYSTEM, snapshot.nowMs()).run(view, topics);
+        return run(view, topics, snapshot.unenforced(), transactions, call.output());
     }
 
     public static int run(ClusterView view, Collection<Topic> topics, Output output) {
@@ -98,10 +107,16 @@ public final class StatusVerb implements Verb {
 
     /** @param unenforced one explanation for each value that is set but not enforced */
     public static int run(ClusterView view, Collection<Topic> topics, List<String> unenforced, Output output) {
+        return run(view, topics, unenforced, StuckTransactions.NONE, output);
+    }
+
+    static int run(ClusterView view, Collection<Topic> topics, List<String> unenforced, StuckTransactions transactions,
+                   Output output) {
         Losses losses = new Losses(view);
         List<Rows> found = topics.stream().map(topic -> rows(view, losses, topic)).toList();
         Verdict answer = found.stream().flatMap(rows -> rows.now().stream()).map(Prediction::fine).reduce(Quorum.after(view, Loss.NONE), Verdict::and)
             .and(Verdict.of(DiskWarnings.effectOnWrites(output).isEmpty() && QuorumWarnings.defect(output).isEmpty()));
+        answer = answer.and(transactions.answer());
         // A degraded topic accepts writes on either side of a cut.
         if (output.reach().splitsAnIsr(topics.stream().filter(topic -> DegradeVerb.of(topic) == null).toList())) {
             answer = output.confirm(answer, List.of());
@@ -111,10 +126,11 @@ public final class StatusVerb implements Verb {
         if (output.isJson()) {
             Map<String, Object> document = document(view, found, answer, all, quorum, unenforced);
             document.put("cutOffRacks", new Outage(view, topics, output.reach()).cutOffRacks());
+            transactions.addTo(document);
             document.put("warnings", output.warnings());
             output.json(document);
         } else {
-            print(view, found, all, unenforced, output);
+            print(view, found, all, unenforced, transactions, output);
         }
         return answer.exitCode();
     }
@@ -164,10 +180,11 @@ public final class StatusVerb implements Verb {
         return found;
     }
 
-    private static void print(ClusterView view, List<Rows> topics, RackFailures all, List<String> unenforced, Output output) {
+    private static void print(ClusterView view, List<Rows> topics, RackFailures all, List<String> unenforced,
+                              StuckTransactions transactions, Output output) {
         List<Impact> impacts = topics.stream().map(own -> new Impact(view, own.topic, own.now())).toList();
         List<String> atEdge = topics.stream().filter(own -> own.failures().availability() == 0).map(own -> own.topic.name()).toList();
-        new StatusReport(view, impacts, output).build(atEdge, all, unenforced)
+        new StatusReport(view, impacts, transactions, output).build(atEdge, all, unenforced)
             .details(List.of("TOPIC", "PARTITIONS", "MIN-REPLICAS", "MIN-RACKS", "RACKS-IN-SYNC", "REFUSING", "ONE-RACK-FROM-IT", "WITH-ELR", "WITH-SET",
                 "MAX-RACKS-AVAILABLE", "MAX-RACKS-DATA", "REASON"), topics.stream().map(own -> tableRow(view, own)).toList())
             .print();
