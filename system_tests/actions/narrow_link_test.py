@@ -10,12 +10,15 @@ from harness.faults.network import bandwidth_limited
 from harness.faults.process import nodes_down
 from system_tests.lib.base import RackTest
 from system_tests.lib.networks import needs_networks
-from system_tests.lib.outages import SECONDS, TWO_RACKS
+from system_tests.lib.outages import SECONDS, TWO_RACKS, degrade
 
 REMOVALS = "kafka_server_ReplicaManager_EarlyIsrRemovalsPerSec_total"
 TOPIC, PARTITIONS = "orders", 30
 BYTES = 900_000
 NARROW = "1mbit"  # over 7 s for those bytes
+# The node behind the link, the partitions that get the bytes, and whether the topic is degraded.
+NARROW_LINKS = (("c1", 1, False), ("b1", PARTITIONS, False), ("a1", 1, False), ("c1", 1, True))
+NARROW_MEMORY = 10  # seconds for which a leader is more patient after a slow response
 SETTINGS = {
     # No timeout of Kafka expires, and a busy machine pauses no broker for as long as the early limits.
     "broker.session.timeout.ms": 240000,
@@ -33,7 +36,10 @@ class NarrowLink(RackTest):
 
     @needs_networks
     def test_only_a_hung_follower_leaves(self) -> None:
-        """Each response takes several times as long as the limits of early removal and of an isolated leader."""
+        """Each response takes several times as long as the limits of early removal and of an isolated leader.
+
+        The last narrow link meets a topic that is still degraded, although all racks are up.
+        """
         spec = self.spec(
             "q:0,a:1,b:1,c:1", backend="netns", links={"a-c": "100ms"}, profile="kafka-defaults", settings=SETTINGS
         )
@@ -44,13 +50,16 @@ class NarrowLink(RackTest):
                 writer.write(PARTITIONS, PARTITIONS)
             kafka.wait_in_sync(TOPIC, seconds=SECONDS)
             changes = {}
-            for node, partitions in (("c1", 1), ("b1", PARTITIONS), ("a1", 1)):
+            for node, partitions, is_degraded in NARROW_LINKS:
+                if is_degraded:
+                    degrade(self.topics(kafka), TOPIC, "1h")
+                    pause(NARROW_MEMORY)
                 before = _state(kafka)
                 with bandwidth_limited(kafka.kafka, node, NARROW, events=self.run):
                     burst.write(BYTES, partitions)
                     writer.write(partitions, partitions)
                 if (after := _state(kafka)) != before:
-                    changes[node] = f"from {before} to {after}"
+                    changes[node, is_degraded] = f"from {before} to {after}"
                 kafka.wait_in_sync(TOPIC, seconds=SECONDS)
             assert not changes, f"narrow links changed the removals, leaders or ISRs: {changes}"
 

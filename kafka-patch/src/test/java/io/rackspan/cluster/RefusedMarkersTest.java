@@ -46,6 +46,17 @@ final class RefusedMarkersTest {
     }
 
     @Test
+    void queuesAreDrainedWholeAgainOnceThePauseHasEnded() {
+        markers.failed(2, Errors.NOT_ENOUGH_RACKS);
+        time.sleep(RefusedMarkers.PAUSE_MS);
+        List<Long> drained = new ArrayList<>();
+        markers.drain(queue, drained, marker -> {
+            throw new AssertionError("marker " + marker + " was inspected");
+        });
+        assertEquals(List.of(1L, 2L, 3L), drained);
+    }
+
+    @Test
     void wakeupsStartNoThreads() throws Exception {
         BlockingQueue<Thread> threads = new LinkedBlockingQueue<>();
         RefusedMarkers many = new RefusedMarkers(time, () -> threads.add(Thread.currentThread()));

@@ -33,6 +33,7 @@ final class ContactReporterTest {
     private final PeerContacts contacts = new PeerContacts(time);
     private final PeerContacts.Peer leader = contacts.peer(2);
     private int heartbeats;
+    private ContactReporter reporter;
 
     private final class MockTimer extends ScheduledThreadPoolExecutor {
 
@@ -65,9 +66,9 @@ final class ContactReporterTest {
         delta.replay(new TopicRecord().setName("orders").setTopicId(topic));
         delta.replay(new PartitionRecord().setTopicId(topic).setPartitionId(0).setReplicas(replicas).setIsr(replicas)
             .setLeader(2));
-        new ContactReporter(1, () -> FailoverSettings.DEFAULT, 500, contacts, () -> BrokerState.RUNNING,
-            () -> heartbeats++, time, new MockTimer())
-            .onMetadataUpdate(delta, delta.apply(MetadataProvenance.EMPTY), null);
+        reporter = new ContactReporter(1, () -> FailoverSettings.DEFAULT, 500, contacts, () -> BrokerState.RUNNING,
+            () -> heartbeats++, time, new MockTimer());
+        reporter.onMetadataUpdate(delta, delta.apply(MetadataProvenance.EMPTY), null);
         leader.asked();
     }
 
@@ -95,6 +96,15 @@ final class ContactReporterTest {
         leader.answered();
         leader.asked();
         assertEquals(List.of(4, 4, 4, 4), heartbeatsPerSecond());
+    }
+
+    @Test
+    void heartbeatsContinueAfterAFailure() {
+        reporter.watchRequestQueue(() -> {
+            reporter.watchRequestQueue(() -> 0, 1);
+            throw new IllegalStateException("once");
+        }, 1);
+        assertEquals(List.of(3, 4, 4, 4), heartbeatsPerSecond());
     }
 
     @Test

@@ -3,14 +3,17 @@ package io.rackspan.failover;
 
 import org.apache.kafka.common.TopicPartition;
 
+import io.rackspan.common.Degrade;
 import io.rackspan.contact.FetchBackoff;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.List;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 final class FetchBackoffTest {
 
@@ -26,6 +29,17 @@ final class FetchBackoffTest {
             backoff.added(List.of(new TopicPartition(topic, 0)), cluster.broker(2).rules());
             cluster.time.sleep(laterMs);
             assertEquals(expectedMs, backoff.delayMs(configuredMs));
+        }
+    }
+
+    @Test
+    void aDegradeKeepsTheShortDelay() {
+        try (TimedCluster cluster = new TimedCluster("ab", List.of(List.of(1, 2)))) {
+            assertTrue(cluster.controller.setting(Degrade.NAME, "to=1,for=1h,reason=test"));
+            cluster.run(500);
+            FetchBackoff backoff = new FetchBackoff(cluster.time);
+            backoff.added(List.of(new TopicPartition("t", 0)), cluster.broker(2).rules());
+            assertEquals(50, backoff.delayMs(1000));
         }
     }
 }

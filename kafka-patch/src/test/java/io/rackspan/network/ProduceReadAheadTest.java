@@ -36,6 +36,7 @@ import io.rackspan.metadata.RackRules;
 import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -77,10 +78,14 @@ final class ProduceReadAheadTest {
     }
 
     private static RackRules rules(int level) {
+        return rules(level, Map.of("min.insync.racks", "2"));
+    }
+
+    private static RackRules rules(int level, Map<String, String> settings) {
         MetadataDelta delta = new MetadataDelta.Builder().setImage(MetadataImage.EMPTY).build();
         delta.replay(new FeatureLevelRecord().setName("rackspan.version").setFeatureLevel((short) level));
-        delta.replay(new ConfigRecord().setResourceType(ConfigResource.Type.TOPIC.id()).setResourceName(RACKS.topic())
-            .setName("min.insync.racks").setValue("2"));
+        settings.forEach((name, value) -> delta.replay(new ConfigRecord().setResourceName(RACKS.topic())
+            .setResourceType(ConfigResource.Type.TOPIC.id()).setName(name).setValue(value)));
         MetadataImage image = delta.apply(MetadataProvenance.EMPTY);
         return RackRules.NONE.updated(image.features(), image.configs());
     }
@@ -127,6 +132,14 @@ final class ProduceReadAheadTest {
         assertEquals(50, suspensions(LONG_WAIT_NANOS, 500));
         suspensions(LONG_WAIT_NANOS, NEVER);
         assertEquals(0, suspensions(LONG_WAIT_NANOS, NEVER));
+    }
+
+    @Test
+    void aDegradeKeepsReadAheadAndTheRecentBatchesThatItNeeds() {
+        RackRules degraded = rules(3, Map.of("min.insync.racks", "1", "min.insync.racks.degrade",
+            "to=1,from=2,since=2026-01-01T00:00:00Z,until=2999-01-01T00:00:00Z,by=User:a,reason=test"));
+        assertTrue(readAhead.decide(request("busy", 100, 0), List.of(RACKS), true, degraded).readsAhead());
+        assertTrue(ProduceReadAhead.needsRecentBatches(degraded, MetadataImage.EMPTY.topics(), RACKS.topic()));
     }
 
     @Test

@@ -12,30 +12,39 @@ import java.util.Objects;
 
 /**
  * min.insync.replicas and min.insync.racks of a topic, as brokers report them to clients in two tagged fields of the topic in a metadata
- * response (KIP-637): 4 bytes each, big endian. Stock clients skip the fields, stock brokers do not send them. Immutable.
+ * response (KIP-637): 4 bytes each, big endian. A third has the declared min.insync.racks while a degrade lowers it. Stock clients
+ * skip the fields, stock brokers do not send them. Immutable.
  */
 public final class MinInSync {
 
     /** Nothing is known, as from a stock broker. */
-    public static final MinInSync UNKNOWN = new MinInSync(-1, -1);
+    public static final MinInSync UNKNOWN = new MinInSync(-1, -1, -1);
 
     /** Tagged fields came with this version of MetadataResponse; an older one cannot be written with them. */
     public static final short FIRST_VERSION = 9;
 
     static final int REPLICAS_TAG = 10000;
     static final int RACKS_TAG = 10001;
+    static final int DECLARED_RACKS_TAG = 10002;
 
     private final int replicas;
     private final int racks;
+    private final int declaredRacks;
 
-    private MinInSync(int replicas, int racks) {
+    private MinInSync(int replicas, int racks, int declaredRacks) {
         this.replicas = replicas;
         this.racks = racks;
+        this.declaredRacks = Math.max(racks, declaredRacks);
     }
 
     /** These values; unknown if min.insync.replicas is. */
     public static MinInSync of(int replicas, int racks) {
-        return replicas < 1 ? UNKNOWN : new MinInSync(replicas, racks);
+        return of(replicas, racks, racks);
+    }
+
+    /** The same for a topic that requires {@code declaredRacks} again when its degrade ends. */
+    public static MinInSync of(int replicas, int racks, int declaredRacks) {
+        return replicas < 1 ? UNKNOWN : new MinInSync(replicas, racks, declaredRacks);
     }
 
     /** min.insync.replicas as configured; -1 if unknown. */
@@ -48,6 +57,11 @@ public final class MinInSync {
         return racks;
     }
 
+    /** min.insync.racks, ignoring a degrade; -1 if unknown. Brokers before 4.3.1-5 report only the lowered value. */
+    public int declaredRacks() {
+        return declaredRacks;
+    }
+
     public boolean isKnown() {
         return replicas > 0;
     }
@@ -56,18 +70,22 @@ public final class MinInSync {
     public static MinInSync declaredIn(MetadataResponseTopic topic) {
         int replicas = -1;
         int racks = -1;
+        int declaredRacks = -1;
         for (RawTaggedField field : topic.unknownTaggedFields()) {
             if (field.size() == Integer.BYTES && field.tag() == REPLICAS_TAG)
                 replicas = ByteBuffer.wrap(field.data()).getInt();
             else if (field.size() == Integer.BYTES && field.tag() == RACKS_TAG)
                 racks = ByteBuffer.wrap(field.data()).getInt();
+            else if (field.size() == Integer.BYTES && field.tag() == DECLARED_RACKS_TAG)
+                declaredRacks = ByteBuffer.wrap(field.data()).getInt();
         }
-        return of(replicas, racks);
+        return of(replicas, racks, declaredRacks);
     }
 
     /** The fields, in the order in which they must be written. */
     public List<RawTaggedField> fields() {
-        return List.of(field(REPLICAS_TAG, replicas), field(RACKS_TAG, racks));
+        return declaredRacks == racks ? List.of(field(REPLICAS_TAG, replicas), field(RACKS_TAG, racks))
+            : List.of(field(REPLICAS_TAG, replicas), field(RACKS_TAG, racks), field(DECLARED_RACKS_TAG, declaredRacks));
     }
 
     private static RawTaggedField field(int tag, int value) {
@@ -95,12 +113,13 @@ public final class MinInSync {
 
     @Override
     public boolean equals(Object other) {
-        return other instanceof MinInSync && ((MinInSync) other).replicas == replicas && ((MinInSync) other).racks == racks;
+        return other instanceof MinInSync && ((MinInSync) other).replicas == replicas && ((MinInSync) other).racks == racks
+            && ((MinInSync) other).declaredRacks == declaredRacks;
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(replicas, racks);
+        return Objects.hash(replicas, racks, declaredRacks);
     }
 
     @Override

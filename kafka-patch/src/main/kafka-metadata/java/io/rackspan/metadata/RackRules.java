@@ -129,6 +129,12 @@ public final class RackRules {
         return byTopic.isEmpty() ? clusterDefault : byTopic.getOrDefault(topic, clusterDefault);
     }
 
+    /** The min.insync.racks of a topic, ignoring a degrade; 1 at level 0. */
+    public int declaredRacks(String topic) {
+        Degrade degrade = degrade(topic);
+        return degrade == null ? minRacks(topic) : Math.max(minRacks(topic), promised(degrade));
+    }
+
     /** True if the cluster default or some topic requires more than one rack, or will when a degrade ends. */
     public boolean requiresRacks() {
         return clusterDefault > 1 || byTopic.values().stream().anyMatch(racks -> racks > 1)

@@ -37,11 +37,16 @@ public final class TopicMinimums {
     /** The minimums in these configurations; `replicas` and `racks` are this broker's, for topics without a value of their own. */
     public static TopicMinimums of(ConfigurationsImage configs, int replicas, int racks) {
         TopicMinimums minimums = new TopicMinimums(configs, replicas, racks);
+        Map<String, String> defaults = Map.of(TopicConfig.MIN_IN_SYNC_RACKS_CONFIG, Integer.toString(racks));
         configs.resourceData().forEach((resource, config) -> {
             String ownReplicas = config.data().get(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG);
             String ownRacks = config.data().get(TopicConfig.MIN_IN_SYNC_RACKS_CONFIG);
-            if (resource.type() == ConfigResource.Type.TOPIC && (ownReplicas != null || ownRacks != null))
-                minimums.withOwnValue.put(resource.name(), MinInSync.of(Degrade.minReplicas(config.data(), number(ownReplicas, replicas)), number(ownRacks, racks)).fields());
+            if (resource.type() == ConfigResource.Type.TOPIC && (ownReplicas != null || ownRacks != null)) {
+                int minReplicas = Degrade.minReplicas(config.data(), number(ownReplicas, replicas));
+                int declared = RackRules.declaredRacks(config.data(), defaults);
+                minimums.withOwnValue.put(resource.name(),
+                    MinInSync.of(minReplicas, number(ownRacks, racks), declared).fields());
+            }
         });
         return minimums;
     }

@@ -43,10 +43,14 @@ public final class RefusedMarkers {
     /** Holds the markers of this producer back for a moment. */
     void pause(long producerId) {
         long now = time.hiResClockMs();
-        pausedUntil.values().removeIf(until -> until <= now);
+        endPauses(now);
         // On two CPUs, the default executor would start a thread for each task.
         if (pausedUntil.putIfAbsent(producerId, now + PAUSE_MS) == null)
             CompletableFuture.delayedExecutor(PAUSE_MS + 1, TimeUnit.MILLISECONDS, Runnable::run).execute(wakeup);
+    }
+
+    private void endPauses(long now) {
+        pausedUntil.values().removeIf(until -> until <= now);
     }
 
     private static boolean isRefusal(Errors error) {
@@ -58,6 +62,8 @@ public final class RefusedMarkers {
 
     /** Moves the markers of a queue that do not wait to a list, in their order. */
     public <M> void drain(BlockingQueue<M> queue, List<M> markers, ToLongFunction<M> producerId) {
+        if (!pausedUntil.isEmpty())
+            endPauses(time.hiResClockMs());
         if (pausedUntil.isEmpty())
             queue.drainTo(markers);
         else

@@ -5,6 +5,7 @@ import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.utils.ThreadUtils;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.loader.LoaderManifest;
@@ -16,6 +17,10 @@ import io.rackspan.common.FailoverSettings;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.metadata.RackRules;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +38,8 @@ import java.util.function.Supplier;
  * Their time-out stays at broker.heartbeat.interval.ms.
  */
 public final class ContactReporter implements MetadataPublisher {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ContactReporter.class);
 
     /** The wait of an idle fetch that the controller's timeout allows for. A longer wait does not count as silence. */
     private static final int USUAL_FETCH_WAIT_MS = FailoverConfigs.MIN_TIMEOUT_MS / 2;
@@ -112,11 +119,17 @@ public final class ContactReporter implements MetadataPublisher {
     private void setReporting(boolean isWanted) {
         if (isWanted && heartbeats == null) {
             blackouts.suspend();
-            heartbeats = timer.scheduleWithFixedDelay(this::tick, 0, ContactReport.PERIOD_MS, TimeUnit.MILLISECONDS);
+            heartbeats = timer.scheduleWithFixedDelay(this::tickOrWarn, 0, ContactReport.PERIOD_MS,
+                TimeUnit.MILLISECONDS);
         } else if (!isWanted && heartbeats != null) {
             heartbeats.cancel(false);
             heartbeats = null;
         }
+    }
+
+    /** An exception would cancel the timer's task. */
+    private void tickOrWarn() {
+        Utils.swallow(LOG, Level.WARN, "Failed to check the contacts with other brokers", this::tick);
     }
 
     private void tick() {

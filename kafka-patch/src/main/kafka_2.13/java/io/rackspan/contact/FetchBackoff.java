@@ -28,7 +28,7 @@ public final class FetchBackoff {
     /** The fetcher begins to follow these partitions, or continues in a new leader epoch. */
     public void added(Collection<TopicPartition> partitions, RackRules rules) {
         if (rules != null && RackspanVersion.hasEarlyFailover(rules.level())
-                && partitions.stream().anyMatch(partition -> rules.minRacks(partition.topic()) > 1)) {
+                && partitions.stream().anyMatch(partition -> rules.declaredRacks(partition.topic()) > 1)) {
             changedMs = time.hiResClockMs();
         }
     }

@@ -135,7 +135,7 @@ public final class ProduceReadAhead {
         removeIdleWindows(now);
         boolean fits = true;
         for (TopicIdPartition partition : partitions) {
-            if (rules.minRacks(partition.topic()) > 1) {
+            if (rules.declaredRacks(partition.topic()) > 1) {
                 AppendWindow window = windows.computeIfAbsent(partition, key -> new AppendWindow());
                 AppendWindow.Waiting waiting = window.add(bytes, now);
                 shares.add(new Share(window, waiting));

@@ -143,7 +143,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
             connection.leaveBufferToKernel();
         }
         boolean requiresRacks =
-            hasLevel && partitions.stream().anyMatch(partition -> rules.minRacks(partition.topic()) > 1);
+            hasLevel && partitions.stream().anyMatch(partition -> rules.declaredRacks(partition.topic()) > 1);
         connection.receipts().sendWith(requiresRacks ? () -> emptyFetch().build() : null);
         // A stream sends records at once, which would ignore a minimum size and a full disk.
         wanted = requiresRacks && !lacksRoom() &&

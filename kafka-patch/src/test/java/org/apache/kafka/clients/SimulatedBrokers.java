@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package org.apache.kafka.clients;
 
+import io.rackspan.common.Degrade;
 import io.rackspan.common.RackspanVersion;
-import io.rackspan.protocol.MinInSync;
+import io.rackspan.metadata.TopicMinimums;
 
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiMessageType.ListenerType;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
@@ -20,10 +22,13 @@ import org.apache.kafka.common.requests.MetadataResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestTestUtils;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.image.ConfigurationImage;
+import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.test.TestUtils;
 
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -58,6 +63,7 @@ final class SimulatedBrokers implements Selectable {
     final Map<String, Integer> open = new HashMap<>();
     short level = RackspanVersion.RSV_3.featureLevel();
     boolean reportsMinimums = true;
+    boolean isDegraded;
 
     private final Time time;
     private final Map<Integer, MetadataResponse> frozen = new HashMap<>();
@@ -103,7 +109,12 @@ final class SimulatedBrokers implements Selectable {
             new MetadataResponsePartition().setLeaderId(leader).setLeaderEpoch(leaderEpoch).setReplicaNodes(ALL)
                 .setIsrNodes(ALL)));
         if (reportsMinimums) {
-            topic.unknownTaggedFields().addAll(MinInSync.of(2, racks).fields());
+            Map<String, String> settings = !isDegraded ? Map.of("min.insync.racks", "" + racks)
+                : Map.of("min.insync.racks", "1", Degrade.NAME, new Degrade(1, "" + racks, Instant.EPOCH, Instant.MAX,
+                    "User:a", "test", 1).toString());
+            var resource = new ConfigResource(ConfigResource.Type.TOPIC, name);
+            var configs = new ConfigurationsImage(Map.of(resource, new ConfigurationImage(resource, settings)));
+            TopicMinimums.declare(TopicMinimums.of(configs, 2, 1), List.of(topic));
         }
         return topic;
     }

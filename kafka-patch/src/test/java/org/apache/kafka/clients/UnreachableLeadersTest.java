@@ -50,6 +50,19 @@ final class UnreachableLeadersTest extends SimulatedClient {
     }
 
     @Test
+    void degradeChangesNothingAboutWhichTopicsAreCovered() {
+        brokers.isDegraded = true;
+        startProducer();
+        produce(1, PLAIN);
+        run(5_000);
+        assertUndisturbed();
+        produce(1, SPANNING);
+        brokers.elect(3);
+        run(2_000);
+        assertAllTimedOutInOrder();
+    }
+
+    @Test
     void silenceAloneClosesNothingAndProbesSlowDown() {
         startProducer();
         produce(1, SPANNING);

@@ -67,7 +67,7 @@ final class UnreachableLeaders {
     /** Every broker that the metadata has listed, including those that are fenced now. */
     private final Set<Integer> knownBrokers = new HashSet<>();
     private final Map<String, ResponsePace> paces = new HashMap<>();
-    /** The topics whose min.insync.racks is above 1. */
+    /** The topics whose min.insync.racks is above 1, ignoring a degrade. */
     private Set<String> coveredTopics = Set.of();
     private Cluster cluster = Cluster.empty();
     private long lastCheckMs = 0;
@@ -128,11 +128,13 @@ final class UnreachableLeaders {
 
     private void readMetadata(long now) {
         Cluster previous = cluster;
-        cluster = metadata.fetch();
+        MetadataSnapshot snapshot = metadata.fetchMetadataSnapshot();
+        cluster = snapshot.cluster();
         cluster.nodes().forEach(node -> knownBrokers.add(node.id()));
         coveredTopics = cluster.topics().stream()
             .filter(topic -> cluster.partitionsForTopic(topic).stream()
-                .anyMatch(partition -> partition.minInSyncRacks() > 1))
+                .flatMap(info -> snapshot.partitionMetadata(new TopicPartition(topic, info.partition())).stream())
+                .anyMatch(partition -> partition.minInSync.declaredRacks() > 1))
             .collect(Collectors.toSet());
         for (String topic : coveredTopics) {
             for (PartitionInfo old : previous.partitionsForTopic(topic)) {

@@ -44,14 +44,17 @@ final class BadDisks {
     private final EarlyFailover.Managers managers;
     private final DiskReports reports;
     private final EarlyFencing limits;
+    private final SearchBudget budget;
     private final EarlyFailover.Submit submit;
     private final LeaderMoves moves;
     private final Map<Integer, Decision> decisions = new HashMap<>();
 
-    BadDisks(EarlyFailover.Managers managers, DiskReports reports, EarlyFencing limits, EarlyFailover.Submit submit) {
+    BadDisks(EarlyFailover.Managers managers, DiskReports reports, EarlyFencing limits, SearchBudget budget,
+             EarlyFailover.Submit submit) {
         this.managers = managers;
         this.reports = reports;
         this.limits = limits;
+        this.budget = budget;
         this.submit = submit;
         this.moves = new LeaderMoves(managers.partitions());
     }
@@ -76,17 +79,29 @@ final class BadDisks {
             heartbeat.setWantFence(true);
             return true;
         }
-        if (moves.risksUncleanElection(broker, List.of(broker), managers.configs())) {
+        Decision decision = decisions.get(broker);
+        if (decision == null || decision.brokerEpoch != heartbeat.brokerEpoch()) {
+            return !budget.isSpent(nowMs) && tryBegin(heartbeat, hung, hungMs, nowMs);
+        }
+        if (risksUncleanElection(broker)) {
             return false;
         }
-        Decision decision = decisions.get(broker);
-        if (decision != null && decision.brokerEpoch == heartbeat.brokerEpoch()) {
-            heartbeat.setWantFence(heartbeat.wantFence() || nowMs - decision.atMs >= LISTED_MS);
-            return true;
-        }
+        heartbeat.setWantFence(heartbeat.wantFence() || nowMs - decision.atMs >= LISTED_MS);
+        return true;
+    }
+
+    private boolean risksUncleanElection(int broker) {
+        return moves.risksUncleanElection(broker, List.of(broker), managers.configs());
+    }
+
+    /** Moves the broker's leaders if fencing it helps and is allowed. */
+    private boolean tryBegin(BrokerHeartbeatRequestData heartbeat, List<String> hung, long hungMs, long nowMs) {
+        int broker = heartbeat.brokerId();
         IntPredicate works = replica -> reports.hasWorkedFor(replica, hungMs);
         String rack = managers.brokers().brokerRegistrations().get(broker).rack().orElse(Racks.UNNAMED);
-        if (!helpsWrites(broker, works) || !limits.tryBegin(broker, heartbeat.brokerEpoch(), rack, nowMs)) {
+        if (risksUncleanElection(broker) || !helpsWrites(broker, works)
+                || !limits.tryBegin(broker, heartbeat.brokerEpoch(), rack, nowMs)) {
+            budget.foundNothing(nowMs);
             return false;
         }
         LOG.warn("Broker {} completes no append in {}. Fencing it until its disk responds.", broker, hung);

@@ -40,17 +40,14 @@ final class EarlyFailover {
     private record Term(BrokerHeartbeatManager heartbeats, Witnesses witnesses, SilentBrokers silent,
                         IsolatedLeaders isolated, BadDisks hung, FullDisks full) { }
 
-    /** In a large cluster, many heartbeats report the same silence. Looks in vain get a fifth of the thread's time. */
-    private static final int REST_FACTOR = 4;
-
     private final Managers managers;
     private final Map<String, ?> serverProperties;
     private final FailoverMetrics metrics;
     private final Time time;
     private final Submit submit;
     private final DiskReports disks;
+    private final SearchBudget budget;
     private Term term;
-    private long restUntilMs = Long.MIN_VALUE;
 
     EarlyFailover(Managers managers, Map<String, ?> serverProperties, FailoverMetrics metrics, Time time,
                   Submit submit) {
@@ -60,6 +57,7 @@ final class EarlyFailover {
         this.time = time;
         this.submit = submit;
         this.disks = new DiskReports(time);
+        this.budget = new SearchBudget(time);
     }
 
     DiskReports disks() {
@@ -100,7 +98,7 @@ final class EarlyFailover {
 
     private ControllerResult<Void> step() {
         long nowMs = time.hiResClockMs();
-        if (nowMs < restUntilMs || !RackspanVersion.hasEarlyFailover(managers.features.rackspanLevel())) {
+        if (budget.isSpent(nowMs) || !RackspanVersion.hasEarlyFailover(managers.features.rackspanLevel())) {
             return ControllerResult.of(List.of(), null);
         }
         Term now = term();
@@ -110,8 +108,7 @@ final class EarlyFailover {
             records = now.isolated.step(view, nowMs);
         }
         if (records.isEmpty()) {
-            long endMs = time.hiResClockMs();
-            restUntilMs = endMs + REST_FACTOR * (endMs - nowMs);
+            budget.foundNothing(nowMs);
         } else {
             submit.accept(this::step);
         }
@@ -130,7 +127,8 @@ final class EarlyFailover {
             term = new Term(heartbeats, new Witnesses(),
                 new SilentBrokers(fencing, managers.brokers, managers.partitions, managers.configs, metrics::fenced),
                 new IsolatedLeaders(managers.partitions, metrics::handedOver),
-                new BadDisks(managers, disks, fencing, submit), new FullDisks(managers.partitions, disks, submit));
+                new BadDisks(managers, disks, fencing, new SearchBudget(time), submit),
+                new FullDisks(managers.partitions, disks, submit));
         }
         return term;
     }
