@@ -8,6 +8,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.rackspan.contact.FollowerPace;
+
 import java.util.List;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -9,6 +9,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import io.rackspan.common.FailoverTimes;
+
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -77,7 +79,7 @@ final class SlowFollowersTest extends StalledFollowerTest {
     void appendedWriteFailsIfFollower(String fate) {
         CompletableFuture<PartitionResponse> response = writeAndShrink(2, -1);
         switch (fate) {
-            case "stops" -> pass(SlowFollowers.FETCH_GAP_MS);
+            case "stops" -> pass(FailoverTimes.STOPPED_MS);
             case "is fenced" -> fence(2);
             default -> {
                 for (long passed = 0; passed < SlowFollowers.TOLERANCE_MS; passed += 1_000) {

@@ -9,6 +9,8 @@ import org.apache.kafka.server.storage.log.FetchParams;
 
 import org.junit.jupiter.api.Test;
 
+import io.rackspan.common.FailoverTimes;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -82,6 +84,7 @@ final class StrandedConsumersTest extends StalledFollowerTest {
         assertEquals(NOBODY, referral(0));
         assertThrows(NotLeaderOrFollowerException.class, () -> referral(1));
         connects = true;
+        broker.time.sleep(FailoverTimes.SESSION_MS);
         assertEquals(NOBODY, referral(1));
     }
 

@@ -39,6 +39,7 @@ import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.server.util.MockTime;
 
 import io.rackspan.common.FailoverConfigs;
+import io.rackspan.common.FailoverTimes;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -248,7 +249,7 @@ final class EarlyElectionTest {
     @Test
     void brokerAsksTheOtherVotersOnceItsFetchIsOverdue() throws IOException {
         followSilentLeader(BROKER);
-        runUntilVote(LeaderSearch.OVERDUE_MS - STEP_MS);
+        runUntilVote(FailoverTimes.OVERDUE_MS - STEP_MS);
         assertEquals(List.of(LEADER), askedNodes());
         runUntilVote(3 * LeaderSearch.REPEAT_MS);
         assertEquals(List.of(1, LEADER, 3), askedNodes());
@@ -259,7 +260,7 @@ final class EarlyElectionTest {
     @CsvSource({"2, 7", "-1, 8", "3, 6"})
     void brokerKeepsItsFetchUntilAVoterNamesANewerLeader(int leader, int epoch) throws IOException {
         followSilentLeader(BROKER);
-        runUntilVote(LeaderSearch.OVERDUE_MS);
+        runUntilVote(FailoverTimes.OVERDUE_MS);
         nameLeader(leader, epoch);
         assertFalse(channel.unanswered.get(0).completion.isDone());
         runUntilVote(LeaderSearch.REPEAT_MS);
@@ -273,7 +274,7 @@ final class EarlyElectionTest {
             throws IOException {
         followSilentLeader(nodeId);
         configure(level, racks, isEnabled);
-        runUntilVote(2 * LeaderSearch.OVERDUE_MS);
+        runUntilVote(2 * FailoverTimes.OVERDUE_MS);
         assertEquals(List.of(LEADER), askedNodes());
     }
 }

@@ -8,7 +8,6 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 
-import io.rackspan.common.RackspanVersion;
 import io.rackspan.replication.SimulatedStream;
 
 import java.util.ArrayDeque;
@@ -58,7 +57,7 @@ final class FetchStream {
     }
 
     static boolean hasStreams(Broker broker) {
-        return broker.isRunning() && RackspanVersion.hasPipelining(broker.cache().rackRules().level());
+        return broker.isRunning() && broker.cache().rackRules().applies(io.rackspan.common.Rule.STREAM_SUPPORT);
     }
 
     boolean isOpen() {

@@ -4,6 +4,7 @@ package io.rackspan.failover;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 
 import io.rackspan.common.FailoverSettings;
+import io.rackspan.common.FailoverTimes;
 import io.rackspan.protocol.TaggedField;
 
 import java.io.DataInput;
@@ -19,11 +20,8 @@ import java.util.List;
  */
 public record ContactReport(FailoverSettings settings, List<Contact> contacts, boolean isBusy) {
 
-    /** The time between the heartbeats of a broker that reports. */
-    public static final long PERIOD_MS = 250;
-
-    /** How long a leader that may only be busy can leave fetches unanswered. */
-    public static final long BUSY_LIMIT_MS = 10_000;
+    public static final long PERIOD_MS = FailoverTimes.HEARTBEAT_MS;
+    public static final long BUSY_LIMIT_MS = FailoverTimes.BUSY_LIMIT_MS;
 
     /** Stands for a heartbeat without the field. */
     public static final ContactReport NONE = new ContactReport(FailoverSettings.OFF, List.of());

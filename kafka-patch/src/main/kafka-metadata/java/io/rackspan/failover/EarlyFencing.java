@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.failover;
 
+import io.rackspan.common.FailoverTimes;
+
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,11 +16,8 @@ public final class EarlyFencing {
     /** A broker that returns without a restart had only paused. It is not fenced early again for this long. */
     static final long BROKER_PAUSE_MS = 600_000;
 
-    /**
-     * A former leader stays in the list of brokers for this long. librdkafka asks for metadata once a second, and
-     * discards a new leader if the same response no longer lists the old one.
-     */
-    public static final long LEADER_DELAY_MS = 1250;
+    /** A former leader stays in the list of brokers for this long. */
+    public static final long LEADER_DELAY_MS = FailoverTimes.LISTED_MS;
 
     private record Decision(long brokerEpoch, String rack, long atMs, long fenceAtMs) { }
 

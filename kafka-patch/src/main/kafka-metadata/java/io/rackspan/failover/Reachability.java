@@ -2,6 +2,7 @@
 package io.rackspan.failover;
 
 import io.rackspan.common.FailoverSettings;
+import io.rackspan.common.FailoverTimes;
 import io.rackspan.failover.ContactReport.Contact;
 
 import java.util.List;
@@ -18,9 +19,6 @@ import java.util.stream.Stream;
  * @param settings those of the controller and the brokers together
  */
 public record Reachability(FailoverSettings settings, Map<Integer, Broker> brokers) {
-
-    /** The controller hears a broker whose last heartbeat is not older than this. */
-    private static final long HEARD_MS = 2 * ContactReport.PERIOD_MS;
 
     /**
      * @param silentMs the time since its last heartbeat
@@ -45,7 +43,7 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
     /** True if the broker is not fenced and the controller hears it. */
     public boolean isHeard(int broker) {
         Broker known = brokers.get(broker);
-        return known != null && known.silentMs <= HEARD_MS;
+        return known != null && known.silentMs <= FailoverTimes.HEARD_MS;
     }
 
     public List<Integer> heard() {
@@ -92,7 +90,7 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
 
     /** A witness behind a cut link would confirm every late heartbeat. */
     private boolean wasCutBefore(int witness, int suspect) {
-        return contact(witness, suspect).silentMs() - brokers.get(suspect).silentMs >= 2L * settings.timeoutMs();
+        return contact(witness, suspect).silentMs() - brokers.get(suspect).silentMs >= FailoverTimes.cutMs(settings);
     }
 
     /**
@@ -100,7 +98,7 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
      * brokers arrived without a gap. An overload rarely divides the brokers that cleanly.
      */
     public boolean isRackSilent(String rack) {
-        long limitMs = 3L * settings.timeoutMs() / 2;
+        long limitMs = FailoverTimes.rackSilentMs(settings);
         return brokers.values().stream()
             .allMatch(broker -> (broker.rack.equals(rack) ? broker.silentMs : broker.steadyMs) >= limitMs);
     }
@@ -112,7 +110,7 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
      */
     public boolean isCutOff(int follower, int leader) {
         return isCutOffEvenIfExcused(follower, leader) && silentMs(follower, leader) > 0
-            && (!brokers.get(leader).isBusy || contact(follower, leader).silentMs() >= ContactReport.BUSY_LIMIT_MS);
+            && (!brokers.get(leader).isBusy || contact(follower, leader).silentMs() >= FailoverTimes.BUSY_LIMIT_MS);
     }
 
     /**
@@ -120,7 +118,7 @@ public record Reachability(FailoverSettings settings, Map<Integer, Broker> broke
      * like the end of a blackout, and its {@linkplain Contact#excused excuse} can last for half a minute.
      */
     public boolean isCutOffEvenIfExcused(int follower, int leader) {
-        long limitMs = 2L * settings.timeoutMs();
+        long limitMs = FailoverTimes.cutMs(settings);
         Contact contact = contact(follower, leader);
         return contact != null && contact.unansweredMs() >= limitMs && contact.silentMs() >= limitMs
             && brokers.get(follower).steadyMs >= limitMs && isHeard(leader) && brokers.get(leader).steadyMs >= limitMs;

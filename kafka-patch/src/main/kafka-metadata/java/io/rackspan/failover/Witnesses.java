@@ -4,6 +4,7 @@ package io.rackspan.failover;
 import org.apache.kafka.metadata.BrokerRegistration;
 
 import io.rackspan.common.FailoverSettings;
+import io.rackspan.common.FailoverTimes;
 import io.rackspan.protocol.Racks;
 
 import java.util.Collection;
@@ -13,9 +14,6 @@ import java.util.TreeMap;
 
 /** The latest heartbeat of each broker, as one active controller received it. */
 public final class Witnesses {
-
-    /** A longer gap between two heartbeats means that the broker, the controller or the link was not working. */
-    private static final long MAX_GAP_MS = 3 * ContactReport.PERIOD_MS;
 
     /**
      * @param steadySinceMs the time since which heartbeats have arrived without a gap
@@ -29,7 +27,7 @@ public final class Witnesses {
         Heartbeat before = latest.get(broker);
         if (before == null || before.brokerEpoch != brokerEpoch) {
             latest.put(broker, new Heartbeat(brokerEpoch, nowMs, nowMs, 0, report));
-        } else if (nowMs - before.atMs > MAX_GAP_MS) {
+        } else if (nowMs - before.atMs > FailoverTimes.OVERDUE_MS) {
             latest.put(broker, new Heartbeat(brokerEpoch, nowMs, nowMs, nowMs - before.atMs, report));
         } else {
             latest.put(broker, new Heartbeat(brokerEpoch, nowMs, before.steadySinceMs, before.gapMs, report));

@@ -6,7 +6,7 @@ import org.apache.kafka.common.message.AlterPartitionRequestData.BrokerState;
 import org.apache.kafka.common.message.AlterPartitionRequestData.PartitionData;
 import org.apache.kafka.metadata.PartitionRegistration;
 
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.protocol.Electable;
 
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ public final class ElectableLeaders {
      */
     public static boolean isRefused(short level, int leader, PartitionData proposal) {
         Electable proposed = Electable.in(proposal, Electable.NONE);
-        return !proposed.isEmpty() && !(RackspanVersion.hasElectableSets(level) && proposed.unclean().isEmpty() && proposed.members().contains(leader) &&
+        return !proposed.isEmpty() && !(Rule.ELECTABLE_SETS.isAvailable(level) && proposed.unclean().isEmpty() && proposed.members().contains(leader) &&
             proposal.newIsrWithEpochs().stream().map(BrokerState::brokerId).toList().containsAll(proposed.members()));
     }
 

@@ -2,11 +2,14 @@
 package io.rackspan.metadata;
 
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.FeaturesImage;
+import org.apache.kafka.metadata.MetadataCache;
 
 import io.rackspan.common.Degrade;
 import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 
 import java.util.HashMap;
 import java.util.Map;
@@ -30,6 +33,7 @@ public final class RackRules {
     private final int clusterDefault;
     private final Map<String, Integer> byTopic;
     private final Map<String, Degrade> degrades;
+    private final boolean requiresRacks;
     private final boolean quorumScope;
     private final boolean anyQuorumScope;
     private final Object identity = new Object();
@@ -43,9 +47,29 @@ public final class RackRules {
         this.clusterDefault = number(defaults.get(LevelSettings.MIN_RACKS));
         this.byTopic = byTopic;
         this.degrades = degrades;
+        this.requiresRacks = clusterDefault > 1 || byTopic.values().stream().anyMatch(racks -> racks > 1)
+            || degrades.values().stream().anyMatch(degrade -> promised(degrade) > 1);
         this.quorumScope = LevelSettings.needsLevel(LevelSettings.SCOPE, clusterDefault(LevelSettings.SCOPE, null));
         this.anyQuorumScope = quorumScope || configs != null &&
             configs.resourceData().values().stream().anyMatch(config -> LevelSettings.needsLevel(LevelSettings.SCOPE, config.data().get(LevelSettings.SCOPE)));
+    }
+
+    /** The rules in a cache. Kafka's own tests pass mocks, which have none. */
+    public static RackRules of(MetadataCache cache) {
+        return orNone(cache == null ? null : cache.rackRules());
+    }
+
+    public static RackRules orNone(RackRules rules) {
+        return rules == null ? NONE : rules;
+    }
+
+    public boolean applies(Rule rule, String topic) {
+        return rule.applies(level, requiresRacks && declaredRacks(topic) > 1, requiresRacks);
+    }
+
+    /** True if the rule applies to some topic. */
+    public boolean applies(Rule rule) {
+        return rule.applies(level, requiresRacks, requiresRacks);
     }
 
     /** These rules if the level and the configurations are still the same, else new ones. */
@@ -137,13 +161,23 @@ public final class RackRules {
 
     /** True if the cluster default or some topic requires more than one rack, or will when a degrade ends. */
     public boolean requiresRacks() {
-        return clusterDefault > 1 || byTopic.values().stream().anyMatch(racks -> racks > 1)
-            || degrades.values().stream().anyMatch(degrade -> promised(degrade) > 1);
+        return requiresRacks;
     }
 
     /** What lowers the min.insync.racks of this topic for a time; null if nothing does. */
     public Degrade degrade(String topic) {
         return degrades.isEmpty() ? null : degrades.get(topic);
+    }
+
+    /** The same, unless it has ended by this clock. The controllers may be unable to record its end. */
+    public Degrade degrade(String topic, Time time) {
+        Degrade degrade = degrade(topic);
+        return degrade == null || time.milliseconds() >= degrade.until().toEpochMilli() ? null : degrade;
+    }
+
+    /** The min.insync.racks of a topic, given the result of {@link #degrade(String, Time)}. */
+    public int minRacksUnder(Degrade inForce, String topic) {
+        return inForce == null ? declaredRacks(topic) : minRacks(topic);
     }
 
     /** The racks that a topic with this degrade requires without it. */
@@ -178,18 +212,19 @@ public final class RackRules {
         return rules == null || rules.level == 0;
     }
 
-    /** True if the topic requires several racks, or has a degrade that may have lowered its minimum. */
+    /** @deprecated This and the next two methods are replaced by {@link #applies}. */
+    @Deprecated
     public boolean requiresRacksOrIsDegraded(String topic) {
         return minRacks(topic) > 1 || degrade(topic) != null;
     }
 
-    /** True if early failover is available and the topic requires several racks or is degraded; false for null. */
+    @Deprecated
     public static boolean guardsAgainstStaleLeaders(RackRules rules, String topic) {
-        return rules != null && RackspanVersion.hasEarlyFailover(rules.level) && rules.requiresRacksOrIsDegraded(topic);
+        return orNone(rules).applies(Rule.STALE_LEADER, topic);
     }
 
-    /** True if the rules are in force and {@link #requiresRacks require racks}. */
+    @Deprecated
     public static boolean enforcesRacks(RackRules rules) {
-        return !isOff(rules) && rules.requiresRacks();
+        return orNone(rules).requiresRacks;
     }
 }

@@ -50,29 +50,30 @@ public enum RackspanVersion implements FeatureVersion {
         return finalizedVersions.getOrDefault(FEATURE_NAME, (short) 0);
     }
 
-    /** True from the level on at which partitions have electable sets. */
+    /** @deprecated This and the next four methods are replaced by {@link Rule#isAvailable}. */
+    @Deprecated
     public static boolean hasElectableSets(short level) {
-        return level >= RSV_2.level;
+        return Rule.ELECTABLE_SETS.isAvailable(level);
     }
 
-    /** True from the level at which brokers read ahead and serve fetch streams. */
+    @Deprecated
     public static boolean hasPipelining(short level) {
-        return level >= RSV_3.level;
+        return Rule.READ_AHEAD.isAvailable(level);
     }
 
-    /** True from the level at which brokers report their contacts and the controller acts on them. */
+    @Deprecated
     public static boolean hasEarlyFailover(short level) {
-        return level >= RSV_3.level;
+        return Rule.EARLY_FAILOVER.isAvailable(level);
     }
 
-    /** True from the level at which leaders remove stalled followers from the ISR early. */
+    @Deprecated
     public static boolean hasEarlyRemoval(short level) {
-        return level >= RSV_3.level;
+        return Rule.EARLY_REMOVAL.isAvailable(level);
     }
 
-    /** True if brokers keep a reserve of free space in their log directories. */
+    @Deprecated
     public static boolean hasDiskReserve(short level) {
-        return level >= RSV_3.level;
+        return Rule.DISK_RESERVE.isAvailable(level);
     }
 
     /** Words for what to do where something needs a higher level. */

@@ -6,6 +6,7 @@ import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.utils.Time;
 
 import io.rackspan.cluster.RejectedBatches.Batch;
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.RackRules;
 
 /**
@@ -45,8 +46,7 @@ public final class EarlyBatches {
         if (!early || batch == null || RackRules.isOff(rules)) {
             return;
         }
-        String topic = partition.topic();
-        if (acks == ProduceAcks.MIN_INSYNC_REPLICAS || rules.requiresRacksOrIsDegraded(topic)) {
+        if (acks == ProduceAcks.MIN_INSYNC_REPLICAS || rules.applies(Rule.DUPLICATE_GUARDS, partition.topic())) {
             rejections.add(new Key(partition, batch.producerId()), batch, OutOfTurn::new);
         }
     }

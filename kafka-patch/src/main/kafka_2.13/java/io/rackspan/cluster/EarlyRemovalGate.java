@@ -6,8 +6,7 @@ import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import io.rackspan.cluster.WatchedFollower.Phase;
-import io.rackspan.common.RackspanVersion;
-import io.rackspan.metadata.RackRules;
+import io.rackspan.common.Rule;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -51,7 +50,9 @@ public final class EarlyRemovalGate {
 
     private final RackGates racks;
     private final Leadership partition;
-    private final QuorumGates gates;
+    private final AckQuorum quorum;
+    private final ElectableGate electable;
+    private final ElrGate elr;
     private final StallWatch watch;
     private final Time time;
     private final Host host;
@@ -67,10 +68,13 @@ public final class EarlyRemovalGate {
     private boolean hasDeferredWrites = false;
 
     /** @param watch null in Kafka's own tests */
-    EarlyRemovalGate(RackGates racks, QuorumGates gates, StallWatch watch, Time time, Host host) {
+    EarlyRemovalGate(RackGates racks, AckQuorum quorum, ElectableGate electable, ElrGate elr, StallWatch watch,
+                     Time time, Host host) {
         this.racks = racks;
         this.partition = racks.partition();
-        this.gates = gates;
+        this.quorum = quorum;
+        this.electable = electable;
+        this.elr = elr;
         this.watch = watch;
         this.time = time;
         this.host = host;
@@ -79,11 +83,6 @@ public final class EarlyRemovalGate {
 
     public SlowFollowers slowFollowers() {
         return slow;
-    }
-
-    private boolean isInForce() {
-        RackRules rules = racks.rules();
-        return rules != null && RackspanVersion.hasEarlyRemoval(rules.level()) && racks.declaredRacks() > 1;
     }
 
     /** Takes over the partition's state, the level, the minimums and the brokers' states, after any of them changed. */
@@ -98,14 +97,14 @@ public final class EarlyRemovalGate {
         boolean isNewEpoch = leaderEpoch == null || leaderEpoch != epoch;
         leaderEpoch = log == null ? null : epoch;
         // Followers that were removed before the setting was turned off are watched until they are back
-        if (log == null || !isInForce() || !watch.settings().isEnabled() && removedCount() == 0) {
+        if (log == null || !racks.applies(Rule.EARLY_REMOVAL) || !watch.settings().isEnabled() && removedCount() == 0) {
             followers = NOBODY;
             return false;
         }
         updatePhases();
         List<WatchedFollower> updated = new ArrayList<>();
         for (int id : partition.replicas()) {
-            if (id == gates.quorum().leader()) {
+            if (id == quorum.leader()) {
                 continue;
             }
             WatchedFollower known = find(id);
@@ -138,7 +137,7 @@ public final class EarlyRemovalGate {
     /** @param hasAdvanced true if the follower has reported further records */
     public void fetched(int id, boolean hasAdvanced) {
         if (hasAdvanced && watch != null) {
-            watch.advanced(id);
+            watch.contacts().peer(id).pace.advanced(watch.clockMs());
         }
         WatchedFollower follower = find(id);
         if (follower != null) {
@@ -241,8 +240,8 @@ public final class EarlyRemovalGate {
         int id = follower.id;
         long awaited = follower.lag.awaited();
         long nowMs = watch.clockMs();
-        return isMember(id) && end(id) < awaited && follower.mayBeProposed() && isInForce() && !gates.elr().holds()
-            && watch.settings().isEnabled() && !host.isAdding.test(id) && id != gates.electable().successor()
+        return isMember(id) && end(id) < awaited && follower.mayBeProposed() && racks.applies(Rule.EARLY_REMOVAL)
+            && !elr.holds() && watch.settings().isEnabled() && !host.isAdding.test(id) && id != electable.successor()
             && isReplicated(awaited, other -> isMember(other.id) && other.pace.hasOutlasted(follower.pace, nowMs));
     }
 
@@ -264,7 +263,7 @@ public final class EarlyRemovalGate {
                 holders = with(holders, id);
             }
         }
-        return !holders.isEmpty() && meetsDeclaredMinimums(with(holders, gates.quorum().leader()));
+        return !holders.isEmpty() && meetsDeclaredMinimums(with(holders, quorum.leader()));
     }
 
     /** Ignores a degrade, so that early removal never puts records in fewer racks than the topic promises. */
@@ -379,12 +378,12 @@ public final class EarlyRemovalGate {
     }
 
     private boolean isActive(int id) {
-        return racks.activeEpoch(id) != WatchedFollower.INACTIVE;
+        return racks.activeEpoch(id) != RackGates.INACTIVE;
     }
 
     /** The log end that a follower has reported in this leader epoch, or -1. */
     private long end(int id) {
-        return gates.quorum().end(id);
+        return quorum.end(id);
     }
 
     /** Appends to a list that starts out as the shared empty one, so that the common case allocates nothing. */

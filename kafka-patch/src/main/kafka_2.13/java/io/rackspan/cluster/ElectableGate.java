@@ -5,7 +5,7 @@ import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.partition.PartitionState;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.BrokerRacks;
 import io.rackspan.metadata.RackRules;
 import io.rackspan.protocol.Electable;
@@ -108,8 +108,7 @@ public final class ElectableGate {
 
     /** True from the level on that has electable sets. */
     public boolean isInForce() {
-        RackRules rules = racks.rules();
-        return rules != null && RackspanVersion.hasElectableSets(rules.level());
+        return Rule.ELECTABLE_SETS.isAvailable(racks.rules().level());
     }
 
     /** Takes over what the metadata has. */

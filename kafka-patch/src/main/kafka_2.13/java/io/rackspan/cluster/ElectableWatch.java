@@ -4,7 +4,7 @@ package io.rackspan.cluster;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.server.util.Scheduler;
 
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.RackRules;
 
 import java.util.List;
@@ -36,7 +36,7 @@ public final class ElectableWatch {
 
     /** Watches the partitions on which a request waits; none below level 2. */
     public void begin(QuorumWaiters waiters, RackRules rules) {
-        if (!waiters.isEmpty() && rules != null && RackspanVersion.hasElectableSets(rules.level()) && partitions.addAll(waiters.partitions()))
+        if (!waiters.isEmpty() && Rule.ELECTABLE_SETS.isAvailable(RackRules.orNone(rules).level()) && partitions.addAll(waiters.partitions()))
             schedule();
     }
 

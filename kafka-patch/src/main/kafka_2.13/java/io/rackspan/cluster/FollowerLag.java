@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.cluster;
 
+import io.rackspan.contact.FollowerPace;
+
 /**
  * Times one follower of one partition. Each round of the {@link StallWatch} compares its log end with the leader's. If
  * it is behind, the leader's log end becomes the <em>awaited</em> offset until the follower reports it. The follower

@@ -5,8 +5,7 @@ import kafka.cluster.Partition;
 
 import org.apache.kafka.server.replica.Replica;
 
-import io.rackspan.common.RackspanVersion;
-import io.rackspan.metadata.RackRules;
+import io.rackspan.common.Rule;
 
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,7 +37,7 @@ public final class FullFollowers {
 
     /** Takes note of a fetch before its position is applied. */
     public void fetching(int follower, int maxBytes) {
-        if (maxBytes == DiskReserve.NO_ROOM && isInForce()) {
+        if (maxBytes == DiskReserve.NO_ROOM && racks.applies(Rule.DISK_RESERVE)) {
             full.add(follower);
         } else if (!full.isEmpty()) {
             full.remove(follower);
@@ -54,10 +53,5 @@ public final class FullFollowers {
 
     void clear() {
         full.clear();
-    }
-
-    private boolean isInForce() {
-        RackRules rules = racks.rules();
-        return rules != null && RackspanVersion.hasDiskReserve(rules.level());
     }
 }

@@ -7,6 +7,7 @@ import kafka.server.ReplicaManager;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.metadata.MetadataCache;
 
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.RackRules;
 
 /**
@@ -37,6 +38,6 @@ public final class LeaderHints {
     }
 
     private boolean isGuarded(TopicPartition partition) {
-        return RackRules.guardsAgainstStaleLeaders(metadata.rackRules(), partition.topic());
+        return RackRules.of(metadata).applies(Rule.STALE_LEADER, partition.topic());
     }
 }

@@ -34,7 +34,7 @@ public final class LeaderlessMarkers {
     /** The leader of a partition, {@link Node#noNode} if the marker must wait for one, or empty if it is skipped. */
     public Optional<Node> destination(long producerId, TopicPartition partition, ListenerName listener) {
         Optional<Node> leader = metadata.getPartitionLeaderEndpoint(partition.topic(), partition.partition(), listener);
-        if (leader.isPresent() || !isInForce() || !metadata.contains(partition)) {
+        if (leader.isPresent() || RackRules.isOff(metadata.rackRules()) || !metadata.contains(partition)) {
             return leader;
         }
         pauses.pause(producerId);
@@ -44,10 +44,5 @@ public final class LeaderlessMarkers {
     /** Moves the markers whose leader is to be looked up again from their queue to a list. */
     public <M> void drain(BlockingQueue<M> queue, List<M> markers, ToLongFunction<M> producerId) {
         pauses.drain(queue, markers, producerId);
-    }
-
-    private boolean isInForce() {
-        RackRules rules = metadata.rackRules();
-        return rules != null && rules.level() > 0;
     }
 }

@@ -43,7 +43,7 @@ public final class PartitionHooks {
     private final ElectableGate electable;
     private final EarlyRemovalGate earlyRemoval;
     private final ThrottleExemptions exemptions;
-    private final SequenceGaps gaps;
+    private final LeaderDoubt doubt;
     private final FullFollowers fullFollowers;
 
     /** @param partition is still being constructed, so only its constructor's arguments may be read here */
@@ -65,7 +65,7 @@ public final class PartitionHooks {
         this.electable = gates.electable();
         this.earlyRemoval = gates.earlyRemoval();
         this.exemptions = new ThrottleExemptions(metadata, partition.replicaLagTimeMaxMs(), time);
-        this.gaps = new SequenceGaps(partition, racks, metadata, StallWatch.of(listener), time);
+        this.doubt = new LeaderDoubt(partition, metadata, StallWatch.of(listener), time);
         this.fullFollowers = new FullFollowers(partition, racks);
     }
 
@@ -81,8 +81,12 @@ public final class PartitionHooks {
         return exemptions;
     }
 
+    public LeaderDoubt leaderDoubt() {
+        return doubt;
+    }
+
     public SequenceGaps sequenceGaps() {
-        return gaps;
+        return new SequenceGaps(partition.topicPartition(), racks, doubt);
     }
 
     public FullFollowers fullFollowers() {
@@ -93,7 +97,7 @@ public final class PartitionHooks {
     public void madeLeader(PartitionRegistration registration, boolean isNewLeader) {
         if (isNewLeader) {
             quorum.startTerm();
-            gaps.startTerm();
+            doubt.startTerm();
         }
         Option<UnifiedLog> log = partition.log();
         if (log.isDefined()) { // Some of Kafka's tests lead without a log.
@@ -180,7 +184,7 @@ public final class PartitionHooks {
      * one of a leader epoch confirms the log end that was known before.
      */
     public boolean fetched(Replica follower, long endBefore, long fetchTimeMs) {
-        gaps.fetched(fetchTimeMs);
+        doubt.fetched(fetchTimeMs);
         if (!gates.isActive()) {
             return false;
         }

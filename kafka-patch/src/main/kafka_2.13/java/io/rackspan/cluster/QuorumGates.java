@@ -52,7 +52,7 @@ public final class QuorumGates {
         this.quorum = quorum;
         this.electable = new ElectableGate(racks, partition, quorum, time::milliseconds, changed);
         this.elr = new ElrGate(racks, partition);
-        this.earlyRemoval = new EarlyRemovalGate(racks, this, watch, time, host);
+        this.earlyRemoval = new EarlyRemovalGate(racks, quorum, electable, elr, watch, time, host);
     }
 
     /** Adds the gauges of the partition; returns this. */

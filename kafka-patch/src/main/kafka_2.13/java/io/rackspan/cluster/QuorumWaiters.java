@@ -27,7 +27,7 @@ public final class QuorumWaiters {
 
     /** False if no request with these acks waits for the quorum. Ask before {@link #begin}, which allocates, as its arguments do. */
     public static boolean arePossible(short acks, RackRules rules) {
-        return acks == ProduceAcks.MIN_INSYNC_REPLICAS || acks < 0 && rules != null && rules.hasQuorumScope();
+        return acks == ProduceAcks.MIN_INSYNC_REPLICAS || acks < 0 && RackRules.orNone(rules).hasQuorumScope();
     }
 
     /**

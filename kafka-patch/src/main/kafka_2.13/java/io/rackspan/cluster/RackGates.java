@@ -12,6 +12,7 @@ import org.apache.kafka.storage.internals.log.AppendOrigin;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import io.rackspan.common.Degrade;
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.BrokerRacks;
 import io.rackspan.metadata.EligibleSpan;
 import io.rackspan.metadata.InternalTopics;
@@ -24,6 +25,7 @@ import java.util.Map;
 /** The gates of min.insync.racks on one partition of this broker: {@link RackSpan} with the state that it is asked about. */
 public final class RackGates {
 
+    static final long INACTIVE = -1;
     private static final String UNDER = "UnderMinRackIsr";
     private static final String AT = "AtMinRackIsr";
     private static final String COUNT = "IsrRackCount";
@@ -34,16 +36,6 @@ public final class RackGates {
     private final RackSpan span;
     private final LedgerGate ledger;
     private final Time time;
-
-    /** The min.insync.racks of the topic by these rules, its degrade if it has one, and the value after that. Each append and each fetch asks. */
-    private record MinRacks(Object rules, int number, Degrade degrade, int promised) {
-
-        private int under(Degrade inForce) {
-            return inForce == null ? Math.max(number, promised) : number;
-        }
-    }
-
-    private volatile MinRacks minRacks = new MinRacks(null, 1, null, 1);
 
     /** The replicas without those that a reassignment is adding. */
     private volatile List<Integer> original = List.of();
@@ -91,9 +83,12 @@ public final class RackGates {
         return ledger;
     }
 
-    /** The rules of the metadata log; null for a metadata cache that is no real one. */
     RackRules rules() {
-        return metadata.rackRules();
+        return RackRules.of(metadata);
+    }
+
+    boolean applies(Rule rule) {
+        return rules().applies(rule, topic);
     }
 
     /** The racks of brokers now. */
@@ -101,9 +96,9 @@ public final class RackGates {
         return metadata.brokerRacks();
     }
 
-    /** The epoch of a broker that may be in an ISR; {@link WatchedFollower#INACTIVE} if it is fenced or shutting down. */
+    /** The epoch of a broker that may be in an ISR; {@link #INACTIVE} if it is fenced or shutting down. */
     long activeEpoch(int broker) {
-        return metadata.isBrokerShuttingDown(broker) ? WatchedFollower.INACTIVE : metadata.getAliveBrokerEpoch(broker).orElse(WatchedFollower.INACTIVE);
+        return metadata.isBrokerShuttingDown(broker) ? INACTIVE : metadata.getAliveBrokerEpoch(broker).orElse(INACTIVE);
     }
 
     /** The racks that acks=min.insync.replicas waits for, and no more than the replicas are in without those that a reassignment is adding. */
@@ -114,13 +109,13 @@ public final class RackGates {
 
     /** The min.insync.racks in force. A degrade ends on time by this broker's clock, also while the controllers cannot record its end. */
     public int minRacks() {
-        MinRacks known = knownMinRacks();
-        return known.under(degrade(known));
+        RackRules rules = rules();
+        return rules.minRacksUnder(rules.degrade(topic, time), topic);
     }
 
     /** The min.insync.racks of the topic, ignoring a degrade. */
     int declaredRacks() {
-        return knownMinRacks().under(null);
+        return rules().declaredRacks(topic);
     }
 
     /** The min.insync.replicas in force, given the configured value. A degrade lowers it until it ends by this broker's clock. */
@@ -131,22 +126,7 @@ public final class RackGates {
 
     /** The degrade that is in force; null if there is none. */
     Degrade degrade() {
-        return degrade(knownMinRacks());
-    }
-
-    private Degrade degrade(MinRacks known) {
-        return known.degrade == null || time.milliseconds() >= known.degrade.until().toEpochMilli() ? null : known.degrade;
-    }
-
-    private MinRacks knownMinRacks() {
-        RackRules rules = metadata.rackRules();
-        MinRacks known = minRacks;
-        if (known.rules != RackRules.identity(rules)) {
-            Degrade degrade = rules == null ? null : rules.degrade(topic);
-            known = new MinRacks(RackRules.identity(rules), RackRules.minRacks(rules, topic), degrade, degrade == null ? 1 : rules.promised(degrade));
-            minRacks = known;
-        }
-        return known;
+        return rules().degrade(topic, time);
     }
 
     /** Notes a new assignment, which {@link Leadership#replicas} has already. Call it with the partition's write lock. */
@@ -213,9 +193,9 @@ public final class RackGates {
     /** See {@link RackSpan#holdsHighWatermark} and {@link LedgerGate#holds}. */
     public boolean holdsHighWatermark() {
         // Both gates must see the same degrade, also when it begins or ends at this moment
-        MinRacks known = knownMinRacks();
-        Degrade degrade = degrade(known);
-        return span.holdsHighWatermark(known.under(degrade), partition.state().isr(), original) || ledger.holds(degrade);
+        RackRules rules = rules();
+        Degrade degrade = rules.degrade(topic, time);
+        return span.holdsHighWatermark(rules.minRacksUnder(degrade, topic), partition.state().isr(), original) || ledger.holds(degrade);
     }
 
     /** See {@link RackSpan#holdsHighWatermark}. */

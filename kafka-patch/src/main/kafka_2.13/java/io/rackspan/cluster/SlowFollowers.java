@@ -4,7 +4,8 @@ package io.rackspan.cluster;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.replica.Replica;
 
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.FailoverTimes;
+import io.rackspan.common.Rule;
 
 import java.util.List;
 import java.util.Map;
@@ -19,9 +20,6 @@ public final class SlowFollowers {
 
     /** How far a member of the ISR may trail the log end, and how long writes wait for a follower that has left it. */
     static final long TOLERANCE_MS = 5_000;
-
-    /** A follower that has not fetched for longer has stopped. */
-    static final long FETCH_GAP_MS = 2_000;
 
     private record LogEnd(long offset, long atMs) { }
 
@@ -44,7 +42,7 @@ public final class SlowFollowers {
      */
     public void fetched(Replica follower, long logEnd, long nowMs, LongConsumer markCaughtUp) {
         long end = follower.stateSnapshot().logEndOffset();
-        if (end >= logEnd || racks.declaredRacks() <= 1 || !RackspanVersion.hasPipelining(racks.rules().level())
+        if (end >= logEnd || !racks.applies(Rule.EARLY_REMOVAL)
                 || !racks.partition().state().maximalIsr().contains(follower.brokerId())) {
             return;
         }
@@ -60,7 +58,7 @@ public final class SlowFollowers {
 
     /** The leader proposes the ISR without this follower, because it has exceeded replica.lag.time.max.ms. */
     public void exceededLag(Replica follower) {
-        if (racks.declaredRacks() > 1 && isFetching(follower)) {
+        if (racks.applies(Rule.DUPLICATE_GUARDS) && isFetching(follower)) {
             removals.put(follower.brokerId(), new Removal(follower, time.milliseconds()));
         }
     }
@@ -72,10 +70,10 @@ public final class SlowFollowers {
     List<Integer> awaited() {
         removals.values().removeIf(removal -> time.milliseconds() - removal.atMs >= TOLERANCE_MS);
         return removals.values().stream().map(Removal::follower).filter(this::isFetching).map(Replica::brokerId)
-            .filter(id -> racks.activeEpoch(id) != WatchedFollower.INACTIVE).toList();
+            .filter(id -> racks.activeEpoch(id) != RackGates.INACTIVE).toList();
     }
 
     private boolean isFetching(Replica follower) {
-        return time.milliseconds() - follower.stateSnapshot().lastFetchTimeMs() < FETCH_GAP_MS;
+        return time.milliseconds() - follower.stateSnapshot().lastFetchTimeMs() < FailoverTimes.STOPPED_MS;
     }
 }

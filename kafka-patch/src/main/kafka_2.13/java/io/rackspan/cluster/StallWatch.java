@@ -10,6 +10,9 @@ import org.apache.kafka.server.util.Scheduler;
 import com.yammer.metrics.core.Meter;
 
 import io.rackspan.common.EarlyRemovalConfigs;
+import io.rackspan.common.FailoverTimes;
+import io.rackspan.contact.FollowerPace;
+import io.rackspan.contact.PeerContacts;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,8 +20,6 @@ import org.slf4j.LoggerFactory;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -35,9 +36,6 @@ public final class StallWatch {
     public static final String REMOVED = "EarlyRemovedReplicaCount";
 
     static final long PERIOD_MS = EarlyRemovalConfigs.CHECK_INTERVAL_MS;
-    /** The greatest step of the clock. A longer round is a pause of this broker. */
-    static final long LONGEST_ROUND_MS = 2 * PERIOD_MS;
-
     private static final Logger LOG = LoggerFactory.getLogger(StallWatch.class);
 
     /** Implemented by the ISR listener of a partition, whose constructor has to stay as it is. */
@@ -51,7 +49,8 @@ public final class StallWatch {
      * @param maxLagMs    the value of replica.lag.time.max.ms
      * @param fetchWaitMs the value of replica.fetch.wait.max.ms
      */
-    public record Settings(boolean isEnabled, long thresholdMs, long startupMs, long maxLagMs, long fetchWaitMs) {
+    public record Settings(boolean isEnabled, long thresholdMs, long startupMs, long maxLagMs, long fetchWaitMs)
+            implements FollowerPace.Limits {
 
         /** Assumes the default of replica.fetch.wait.max.ms. */
         public Settings(boolean isEnabled, long thresholdMs, long startupMs, long maxLagMs) {
@@ -71,7 +70,7 @@ public final class StallWatch {
     private final Scheduler scheduler;
     private final Time time;
     private final Runnable removalListener;
-    private final Map<Integer, FollowerPace> paces = new ConcurrentHashMap<>();
+    private final PeerContacts contacts;
     private volatile Settings settings;
     private volatile long clockMs = 0;
 
@@ -86,6 +85,7 @@ public final class StallWatch {
         this.scheduler = scheduler;
         this.time = time;
         this.removalListener = removalListener;
+        this.contacts = new PeerContacts(time, this::settings);
     }
 
     /** Creates the watch of a broker and adds its metrics. {@code led} returns the partitions that it leads. */
@@ -123,35 +123,23 @@ public final class StallWatch {
         return clockMs;
     }
 
-    FollowerPace pace(int broker) {
-        return paces.computeIfAbsent(broker, id -> new FollowerPace(this::settings));
-    }
-
-    /** A broker has reported further records of a partition, which need not be watched itself. */
-    void advanced(int broker) {
-        FollowerPace pace = paces.get(broker);
-        if (pace != null) {
-            pace.advanced(clockMs);
-        }
+    /** The broker's only record of its peers. */
+    public PeerContacts contacts() {
+        return contacts;
     }
 
     /** Takes the receipt of an authorized follower. The client id tells its fetchers apart. */
     public void received(int broker, String clientId, Receipt receipt) {
-        FollowerPace pace = paces.get(broker);
-        if (pace != null) {
-            pace.receiving(clientId, clockMs - receipt.fetchedMsAgo(), clockMs);
-            if (receipt.isSlow()) {
-                foundNarrow(broker);
-            }
+        contacts.find(broker)
+            .ifPresent(peer -> peer.pace.receiving(clientId, clockMs - receipt.fetchedMsAgo(), clockMs));
+        if (receipt.isSlow()) {
+            foundNarrow(broker);
         }
     }
 
     /** A response between this broker and the other has been slow, in either direction. */
     public void foundNarrow(int broker) {
-        FollowerPace pace = paces.get(broker);
-        if (pace != null) {
-            pace.foundNarrow(time.hiResClockMs());
-        }
+        contacts.find(broker).ifPresent(peer -> peer.pace.foundNarrow(time.hiResClockMs()));
     }
 
     void markRemoval() {
@@ -183,7 +171,7 @@ public final class StallWatch {
                 LOG.warn("Failed to check a partition for stalled followers", e);
             }
         }
-        paces.values().forEach(pace -> pace.endRound(clockMs, time.hiResClockMs()));
+        contacts.all().forEach(peer -> peer.pace.endRound(clockMs, time.hiResClockMs()));
         if (endRound()) {
             schedule();
         }
@@ -193,7 +181,7 @@ public final class StallWatch {
         long nowMs = time.hiResClockMs();
         long elapsedMs = nowMs - advancedAtMs;
         advancedAtMs = nowMs;
-        clockMs += elapsedMs <= LONGEST_ROUND_MS ? elapsedMs : PERIOD_MS;
+        clockMs += elapsedMs <= FailoverTimes.PAUSE_MS ? elapsedMs : PERIOD_MS;
         List<Runnable> due = checks;
         checks = new ArrayList<>(due.size());
         return due;

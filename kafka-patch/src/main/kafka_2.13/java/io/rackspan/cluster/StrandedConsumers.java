@@ -18,13 +18,14 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.rackspan.metadata.RackRules;
+import io.rackspan.common.FailoverTimes;
+import io.rackspan.common.Rule;
+import io.rackspan.contact.PeerContacts;
 import io.rackspan.network.Handshakes;
 
-import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -38,18 +39,14 @@ public final class StrandedConsumers {
 
     private static final Logger LOG = LoggerFactory.getLogger(StrandedConsumers.class);
 
-    /** Kafka's default session. The election of a controller takes less. */
-    private static final long MIN_SESSION_MS = 9000;
     private static final long REFERRALS_MS = 4000;
     /** Longer than a referred consumer tries to connect. */
     private static final long SENDS_BACK_MS = 60_000;
 
-    private record Probe(long startedMs, CompletableFuture<Boolean> connects) { }
-
     private final ReplicaManager replicas;
     private final Time time;
     private final Function<Node, CompletableFuture<Boolean>> connects;
-    private final Map<Integer, Probe> probes = new ConcurrentHashMap<>();
+    private final RefusalLog warnings = new RefusalLog();
 
     /** @param replicas is still being constructed */
     public StrandedConsumers(ReplicaManager replicas, Time time) {
@@ -70,7 +67,7 @@ public final class StrandedConsumers {
     public OptionalInt referral(Partition partition, FetchParams fetch, long offset) {
         if (!fetch.isFromConsumer() || fetch.fetchOnlyLeader()
                 || !replicas.controllerContact().wasLostWithin(SENDS_BACK_MS)
-                || !RackRules.guardsAgainstStaleLeaders(replicas.metadataCache().rackRules(), partition.topic())) {
+                || !partition.rackGates().applies(Rule.STALE_LEADER)) {
             return OptionalInt.empty();
         }
         PartitionRegistration known = registration(partition);
@@ -98,38 +95,34 @@ public final class StrandedConsumers {
 
     /** True briefly after 1, 2, 4 and so on sessions, because an unreachable replica holds a consumer for seconds. */
     private boolean refersNow() {
-        long sessionMs = Math.max(MIN_SESSION_MS, replicas.config().brokerSessionTimeoutMs());
+        long sessionMs = Math.max(FailoverTimes.SESSION_MS, replicas.config().brokerSessionTimeoutMs());
         long silentMs = replicas.controllerContact().silentMs();
         return Long.bitCount(silentMs / sessionMs) == 1 && silentMs % sessionMs < REFERRALS_MS;
     }
 
     /** A member of the ISR or ELR that is cut off. While there is one, the high watermark cannot move. */
     private OptionalInt possibleSuccessor(Partition partition, PartitionRegistration known) {
-        long silentSinceMs = time.milliseconds() - replicas.stallWatch().settings().startupMs();
         int[] cutOff = IntStream.concat(IntStream.of(known.isr), IntStream.of(known.elr))
-            .filter(id -> partition.getReplica(id).exists(it -> it.stateSnapshot().lastFetchTimeMs() < silentSinceMs))
-            .filter(this::isUnreachable).toArray();
+            .filter(partition.leaderDoubt()::isSilent).filter(this::isUnreachable).toArray();
         return cutOff.length == 0 ? OptionalInt.empty()
             : OptionalInt.of(cutOff[ThreadLocalRandom.current().nextInt(cutOff.length)]);
     }
 
     /** A hung broker accepts connections, and would hold a consumer until its request times out. This never waits. */
     private boolean isUnreachable(int broker) {
-        long nowMs = time.hiResClockMs();
-        return replicas.metadataCache().getAliveBrokerNode(broker, replicas.config().interBrokerListenerName())
-            .map(node -> probes.compute(broker, (id, last) ->
-                last != null && nowMs - last.startedMs() < REFERRALS_MS ? last : startProbe(node, nowMs)))
-            .filter(probe -> !probe.connects().getNow(true)).isPresent();
-    }
-
-    private Probe startProbe(Node node, long nowMs) {
-        CompletableFuture<Boolean> attempt = connects.apply(node);
-        attempt.thenAccept(isConnected -> {
-            if (!isConnected) {
-                LOG.warn("This broker reaches neither the active controller nor broker {}, so it may be fenced. " +
-                    "Referring idle consumers to that broker.", node.id());
-            }
-        });
-        return new Probe(nowMs, attempt);
+        Optional<Node> node =
+            replicas.metadataCache().getAliveBrokerNode(broker, replicas.config().interBrokerListenerName());
+        if (node.isEmpty()) {
+            return false;
+        }
+        PeerContacts.Peer peer = replicas.peerContacts().peer(broker);
+        peer.probeWith(() -> connects.apply(node.get()));
+        peer.probeUnlessWithin(REFERRALS_MS);
+        boolean isUnreachable = peer.wasUnreachableWithin(REFERRALS_MS);
+        if (isUnreachable && warnings.refused(time.hiResClockMs()) > 0) {
+            LOG.warn("This broker reaches neither the active controller nor broker {}, so it may be fenced. " +
+                "Referring idle consumers to that broker.", broker);
+        }
+        return isUnreachable;
     }
 }

@@ -11,7 +11,6 @@ import org.apache.kafka.coordinator.transaction.TxnTransitMetadata;
 import org.apache.kafka.metadata.MetadataCache;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 
-import io.rackspan.common.Degrade;
 import io.rackspan.metadata.RackRules;
 
 import com.yammer.metrics.core.Meter;
@@ -81,8 +80,10 @@ public final class StrictCommits {
         if (inSync >= gates.required(gates.declaredRacks())) {
             return false;
         }
-        List<String> strict = change.topicPartitions().stream().map(TopicPartition::topic).distinct()
-            .filter(topic -> metadata.contains(topic) && minRacks(topic) > inSync).sorted().toList();
+        RackRules rules = metadata.rackRules();
+        List<String> strict = change.topicPartitions().stream().map(TopicPartition::topic).distinct().sorted()
+            .filter(name -> metadata.contains(name) && rules.minRacksUnder(rules.degrade(name, time), name) > inSync)
+            .toList();
         if (strict.isEmpty()) {
             return false;
         }
@@ -95,13 +96,5 @@ public final class StrictCommits {
                 log, inSync, change.producerId(), strict, rejected);
         }
         return true;
-    }
-
-    /** A degrade ends by this broker's clock, as it does for the topic's own leaders. */
-    private int minRacks(String topic) {
-        RackRules rules = metadata.rackRules();
-        Degrade degrade = rules.degrade(topic);
-        boolean hasExpired = degrade != null && time.milliseconds() >= degrade.until().toEpochMilli();
-        return hasExpired ? Math.max(rules.minRacks(topic), rules.promised(degrade)) : rules.minRacks(topic);
     }
 }

@@ -6,7 +6,7 @@ import org.apache.kafka.metadata.MetadataCache;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.RackRules;
 
 import java.util.ArrayList;
@@ -55,11 +55,7 @@ public final class ThrottleExemptions {
     }
 
     public boolean contains(int id) {
-        RackRules rules = metadata.rackRules();
-        if (rules == null || !RackspanVersion.hasEarlyRemoval(rules.level())) {
-            return false;
-        }
-        return exemptions.stream().anyMatch(known -> known.id == id && time.hiResClockMs() < known.untilMs
-            && known.brokerEpoch == metadata.registeredEpoch(id)) && rules.requiresRacks();
+        return RackRules.of(metadata).applies(Rule.THROTTLE_EXEMPTIONS) && exemptions.stream().anyMatch(known ->
+            known.id == id && time.hiResClockMs() < known.untilMs && known.brokerEpoch == metadata.registeredEpoch(id));
     }
 }

@@ -3,6 +3,8 @@ package io.rackspan.cluster;
 
 import org.apache.kafka.server.partition.PartitionState;
 
+import io.rackspan.contact.FollowerPace;
+
 /** One follower of one partition on its way out of the ISR and back. Guarded by {@link EarlyRemovalGate}'s monitor. */
 final class WatchedFollower {
 
@@ -17,8 +19,6 @@ final class WatchedFollower {
         RELEASED
     }
 
-    /** The broker epoch of a broker that is fenced, shutting down or not registered. */
-    static final long INACTIVE = -1;
     /** How long the high watermark waits for a throttled replica outside the ISR that makes no progress. */
     static final long THROTTLED_WAIT_MS = 1000;
 
@@ -40,7 +40,7 @@ final class WatchedFollower {
     WatchedFollower(int id, StallWatch watch, long logEnd) {
         this.id = id;
         this.watch = watch;
-        this.pace = watch.pace(id);
+        this.pace = watch.contacts().peer(id).pace;
         this.lag = new FollowerLag(pace, watch.settings().startupMs(), logEnd);
     }
 
@@ -74,7 +74,7 @@ final class WatchedFollower {
         } else if (phase != Phase.ORDINARY && isMember) {
             phase = Phase.ORDINARY;
         }
-        if (phase == Phase.REMOVED && (brokerEpoch == INACTIVE || brokerEpoch != proposedBrokerEpoch)) {
+        if (phase == Phase.REMOVED && (brokerEpoch == RackGates.INACTIVE || brokerEpoch != proposedBrokerEpoch)) {
             phase = Phase.RELEASED;
         }
     }

@@ -12,9 +12,10 @@ import org.apache.kafka.image.loader.LoaderManifest;
 import org.apache.kafka.image.publisher.MetadataPublisher;
 import org.apache.kafka.metadata.BrokerState;
 
-import io.rackspan.common.FailoverConfigs;
 import io.rackspan.common.FailoverSettings;
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.FailoverTimes;
+import io.rackspan.common.Rule;
+import io.rackspan.contact.FetchPartners.Partner;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.metadata.RackRules;
 
@@ -22,9 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -41,8 +41,7 @@ public final class ContactReporter implements MetadataPublisher {
 
     private static final Logger LOG = LoggerFactory.getLogger(ContactReporter.class);
 
-    /** The wait of an idle fetch that the controller's timeout allows for. A longer wait does not count as silence. */
-    private static final int USUAL_FETCH_WAIT_MS = FailoverConfigs.MIN_TIMEOUT_MS / 2;
+    private static final long PROBE_INTERVAL_MS = 2_000;
 
     /** The time between heartbeats while a verdict is near. */
     private static final long URGENT_PERIOD_MS = 50;
@@ -55,7 +54,6 @@ public final class ContactReporter implements MetadataPublisher {
 
     private final Supplier<FailoverSettings> configured;
     private final int extraFetchWaitMs;
-    private final PeerContacts contacts;
     private final FetchPartners partners;
     private final Blackouts blackouts;
     private final Supplier<BrokerState> state;
@@ -64,7 +62,6 @@ public final class ContactReporter implements MetadataPublisher {
 
     /** The broker's shared scheduler is not used, because slow disks can occupy all of its threads. */
     private final ScheduledExecutorService timer;
-    private RackRules rules = RackRules.NONE;
     private volatile FailoverSettings settings;
     private volatile ScheduledFuture<?> heartbeats;
     private volatile BooleanSupplier isQueueLong = () -> false;
@@ -86,9 +83,8 @@ public final class ContactReporter implements MetadataPublisher {
         this.timer = timer;
         this.configured = configured;
         this.settings = configured.get();
-        this.extraFetchWaitMs = Math.max(0, fetchWaitMs - USUAL_FETCH_WAIT_MS);
-        this.contacts = contacts;
-        this.partners = new FetchPartners(brokerId);
+        this.extraFetchWaitMs = Math.max(0, fetchWaitMs - (int) FailoverTimes.FETCH_WAIT_MS);
+        this.partners = new FetchPartners(brokerId, contacts);
         this.blackouts = new Blackouts(extraFetchWaitMs);
         this.state = state;
         this.heartbeatNow = heartbeatNow;
@@ -108,11 +104,10 @@ public final class ContactReporter implements MetadataPublisher {
     @Override
     public void onMetadataUpdate(MetadataDelta delta, MetadataImage image, LoaderManifest manifest) {
         partners.update(delta, image, time.hiResClockMs());
-        RackRules before = rules;
-        rules = before.updated(image.features(), image.configs());
-        if (rules != before || delta.configsDelta() != null) {
+        if (delta.featuresDelta() != null || delta.configsDelta() != null) {
+            RackRules rules = RackRules.NONE.updated(image.features(), image.configs());
             settings = configured.get();
-            setReporting(!settings.isOff() && RackspanVersion.hasEarlyFailover(rules.level()) && rules.requiresRacks());
+            setReporting(!settings.isOff() && rules.applies(Rule.CONTACT_REPORTS));
         }
     }
 
@@ -144,30 +139,34 @@ public final class ContactReporter implements MetadataPublisher {
             }
         }
         if (settings.handsOver()) {
-            probeLinks();
+            partners.current().forEach(this::probeLink);
         }
     }
 
-    private void probeLinks() {
-        partners.current().forEach((broker, partner) -> {
-            PeerContacts.Peer peer = contacts.peer(broker);
-            peer.link().update(waitMs(peer, partner), time.hiResClockMs());
-        });
+    /**
+     * Tells a leader that is cut off from one that is too busy to respond, whose kernel still answers TCP handshakes. A
+     * proxy answers them too, so they excuse a leader only for a limited time.
+     */
+    private void probeLink(Partner partner) {
+        int waitMs = waitMs(partner);
+        if (waitMs >= FailoverTimes.OVERDUE_MS && waitMs < FailoverTimes.BUSY_LIMIT_MS) {
+            partner.peer().probeUnlessWithin(Math.min(waitMs, PROBE_INTERVAL_MS));
+        }
+    }
+
+    private int silentMs(Partner partner) {
+        return reported(time.hiResClockMs() - Math.max(partner.peer().heardMs(), partner.sinceMs()));
     }
 
     /** How long a fetch has been unanswered while the partner was silent. */
-    private int waitMs(PeerContacts.Peer peer, FetchPartners.Partner partner) {
-        return reported(Math.min(peer.unansweredMs(), peer.silentMs(partner.sinceMs())));
+    private int waitMs(Partner partner) {
+        return Math.min(reported(partner.peer().unansweredMs()), silentMs(partner));
     }
 
     private void updateBlackouts() {
-        long heardMs = Long.MIN_VALUE;
-        long joinedMs = Long.MIN_VALUE;
-        for (Map.Entry<Integer, FetchPartners.Partner> partner : partners.current().entrySet()) {
-            heardMs = Math.max(heardMs, contacts.peer(partner.getKey()).heardMs());
-            joinedMs = Math.max(joinedMs, partner.getValue().sinceMs());
-        }
-        blackouts.update(heardMs, joinedMs, time.hiResClockMs());
+        Collection<Partner> all = partners.current();
+        blackouts.update(all.stream().mapToLong(partner -> partner.peer().heardMs()).max().orElse(Long.MIN_VALUE),
+            all.stream().mapToLong(Partner::sinceMs).max().orElse(Long.MIN_VALUE), time.hiResClockMs());
     }
 
     /**
@@ -175,10 +174,9 @@ public final class ContactReporter implements MetadataPublisher {
      * the last witness reports, and a client that just misses the new leader backs off for up to a second.
      */
     private boolean isVerdictNear() {
-        return settings.fencesEarly() && partners.current().entrySet().stream().anyMatch(partner -> {
-            PeerContacts.Peer peer = contacts.peer(partner.getKey());
-            long overdueMs = reported(peer.silentMs(partner.getValue().sinceMs())) - settings.timeoutMs();
-            return peer.hasFailed() && overdueMs > -ContactReport.PERIOD_MS && overdueMs < URGENT_MS;
+        return settings.fencesEarly() && partners.current().stream().anyMatch(partner -> {
+            long overdueMs = silentMs(partner) - settings.timeoutMs();
+            return partner.peer().hasFailed() && overdueMs > -ContactReport.PERIOD_MS && overdueMs < URGENT_MS;
         });
     }
 
@@ -192,18 +190,20 @@ public final class ContactReporter implements MetadataPublisher {
     /** Adds the report if the request is a heartbeat. */
     public void addTo(ApiMessage request) {
         if (heartbeats != null && request instanceof BrokerHeartbeatRequestData data) {
-            List<ContactReport.Contact> found = new ArrayList<>();
-            partners.current().forEach((broker, partner) -> {
-                PeerContacts.Peer peer = contacts.peer(broker);
-                boolean isUnreachable = peer.link().confirms(waitMs(peer, partner), time.hiResClockMs());
-                found.add(new ContactReport.Contact(broker, partner.brokerEpoch(),
-                    reported(peer.silentMs(partner.sinceMs())), isUnreachable ? reported(peer.unansweredMs()) : 0));
-            });
+            List<ContactReport.Contact> found = partners.current().stream().map(this::contact).toList();
             // This comes second, so that a report never shows the end of a blackout without its excuses.
             updateBlackouts();
             boolean isBusy = time.hiResClockMs() < busyUntilMs;
             new ContactReport(settings, found.stream().map(this::withExcuse).toList(), isBusy).into(data);
         }
+    }
+
+    /** A handshake from before this wait proves nothing. */
+    private ContactReport.Contact contact(Partner partner) {
+        int waitMs = waitMs(partner);
+        boolean isUnreachable = waitMs >= FailoverTimes.BUSY_LIMIT_MS || partner.peer().wasUnreachableWithin(waitMs);
+        return new ContactReport.Contact(partner.broker(), partner.brokerEpoch(), silentMs(partner),
+            isUnreachable ? reported(partner.peer().unansweredMs()) : 0);
     }
 
     private ContactReport.Contact withExcuse(ContactReport.Contact contact) {

@@ -3,11 +3,12 @@ package io.rackspan.contact;
 
 import org.apache.kafka.common.utils.Time;
 
+import io.rackspan.common.FailoverTimes;
+
 /** When the active controller last accepted a heartbeat of this broker. One thread writes it, and any may read it. */
 public final class ControllerContact {
 
-    /** Half of Kafka's default session. */
-    private static final long LOST_MS = 4500;
+    private static final long LOST_MS = FailoverTimes.SESSION_MS / 2;
     private static final long NEVER = Long.MIN_VALUE;
 
     private final Time time;

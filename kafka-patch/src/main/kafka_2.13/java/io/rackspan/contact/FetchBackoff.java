@@ -4,7 +4,7 @@ package io.rackspan.contact;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.Time;
 
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.RackRules;
 
 import java.util.Collection;
@@ -27,8 +27,7 @@ public final class FetchBackoff {
 
     /** The fetcher begins to follow these partitions, or continues in a new leader epoch. */
     public void added(Collection<TopicPartition> partitions, RackRules rules) {
-        if (rules != null && RackspanVersion.hasEarlyFailover(rules.level())
-                && partitions.stream().anyMatch(partition -> rules.declaredRacks(partition.topic()) > 1)) {
+        if (partitions.stream().anyMatch(each -> RackRules.orNone(rules).applies(Rule.EARLY_FAILOVER, each.topic()))) {
             changedMs = time.hiResClockMs();
         }
     }

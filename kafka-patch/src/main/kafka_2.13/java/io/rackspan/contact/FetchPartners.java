@@ -10,6 +10,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.TopicIdPartition;
 
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,18 +23,20 @@ import java.util.TreeMap;
 final class FetchPartners {
 
     /** @param sinceMs the time since which this incarnation of the broker has been a partner */
-    record Partner(long brokerEpoch, long sinceMs) { }
+    record Partner(int broker, long brokerEpoch, long sinceMs, PeerContacts.Peer peer) { }
 
     private final int brokerId;
+    private final PeerContacts contacts;
     private final Map<TopicIdPartition, List<Integer>> byPartition = new HashMap<>();
     private volatile Map<Integer, Partner> partners = Map.of();
 
-    FetchPartners(int brokerId) {
+    FetchPartners(int brokerId, PeerContacts contacts) {
         this.brokerId = brokerId;
+        this.contacts = contacts;
     }
 
-    Map<Integer, Partner> current() {
-        return partners;
+    Collection<Partner> current() {
+        return partners.values();
     }
 
     void update(MetadataDelta delta, MetadataImage image, long nowMs) {
@@ -48,7 +51,8 @@ final class FetchPartners {
             .forEach(other -> {
                 Partner known = partners.get(other.id());
                 boolean isSame = known != null && known.brokerEpoch == other.epoch();
-                next.put(other.id(), isSame ? known : new Partner(other.epoch(), nowMs));
+                next.put(other.id(), isSame ? known
+                    : new Partner(other.id(), other.epoch(), nowMs, contacts.peer(other.id())));
             });
         partners = next;
     }

@@ -17,8 +17,8 @@ import org.apache.kafka.storage.internals.log.DirectorySpace.Use;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.apache.kafka.storage.internals.log.XfsPreallocation;
 
-import io.rackspan.common.RackspanVersion;
 import io.rackspan.common.ReserveConfigs;
+import io.rackspan.common.Rule;
 import io.rackspan.failover.LowSpace;
 import io.rackspan.metadata.RackRules;
 
@@ -90,13 +90,9 @@ public final class SpaceWatch implements MetadataPublisher {
 
     private DirectorySpace.Settings settings() {
         return new DirectorySpace.Settings(
-            RackspanVersion.hasDiskReserve(level()) && config.getBoolean(ReserveConfigs.RESERVE_ENABLE),
+            RackRules.orNone(rules.get()).applies(Rule.DISK_RESERVE)
+                && config.getBoolean(ReserveConfigs.RESERVE_ENABLE),
             config.getLong(ReserveConfigs.RESERVE_BYTES), config.getInt(ReserveConfigs.RESERVE_PERCENT));
-    }
-
-    private short level() {
-        RackRules current = rules.get();
-        return current == null ? 0 : current.level();
     }
 
     /** The names of the sizes that the operator has set, in a file or dynamically. */
@@ -133,7 +129,7 @@ public final class SpaceWatch implements MetadataPublisher {
 
     /** Adds the directories with little space if the request is a heartbeat, from level 1. */
     public void addTo(ApiMessage request) {
-        if (request instanceof BrokerHeartbeatRequestData && level() > 0) {
+        if (request instanceof BrokerHeartbeatRequestData && !RackRules.isOff(rules.get())) {
             LowSpace.into(request, spaces.keySet().stream().flatMap(path -> ifLow(path).stream()).toList());
         }
     }

@@ -28,14 +28,17 @@ public record Handshakes(BrokerEndPoint broker) {
 
     /** Whether one handshake succeeds. */
     public CompletableFuture<Boolean> succeed() {
-        return start(() -> {
-            try {
-                connect(TIMEOUT_MS);
-                return true;
-            } catch (IOException e) {
-                return false;
-            }
-        });
+        return start(() -> attempt() == null);
+    }
+
+    /** Waits for one handshake, and returns its failure or null. */
+    public IOException attempt() {
+        try {
+            connect(TIMEOUT_MS);
+            return null;
+        } catch (IOException e) {
+            return e;
+        }
     }
 
     private CompletableFuture<Boolean> start(Supplier<Boolean> probe) {

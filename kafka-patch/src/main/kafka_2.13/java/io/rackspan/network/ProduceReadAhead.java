@@ -14,7 +14,7 @@ import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 import com.yammer.metrics.core.Meter;
 
 import io.rackspan.common.PipeliningConfigs;
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.RackRules;
 
 import java.util.ArrayList;
@@ -80,7 +80,7 @@ public final class ProduceReadAhead {
 
     /** True if the level allows read-ahead. */
     public static boolean isAvailable(RackRules rules) {
-        return rules != null && RackspanVersion.hasPipelining(rules.level());
+        return Rule.READ_AHEAD.isAvailable(RackRules.orNone(rules).level());
     }
 
     /**
@@ -88,10 +88,8 @@ public final class ProduceReadAhead {
      * that restarts cannot tell when the level or the minimum was lowered, so neither ends this.
      */
     public static boolean needsRecentBatches(RackRules rules, TopicsImage topics, String topic) {
-        if (RackRules.isOff(rules)) {
-            return false;
-        }
-        return rules.requiresRacksOrIsDegraded(topic) || hasRequiredRacks(topics.getTopic(topic));
+        return !RackRules.isOff(rules)
+            && (rules.applies(Rule.DUPLICATE_GUARDS, topic) || hasRequiredRacks(topics.getTopic(topic)));
     }
 
     /** Lowering the minimum pins all partitions that exist, which include the first. */
@@ -135,7 +133,7 @@ public final class ProduceReadAhead {
         removeIdleWindows(now);
         boolean fits = true;
         for (TopicIdPartition partition : partitions) {
-            if (rules.declaredRacks(partition.topic()) > 1) {
+            if (rules.applies(Rule.READ_AHEAD, partition.topic())) {
                 AppendWindow window = windows.computeIfAbsent(partition, key -> new AppendWindow());
                 AppendWindow.Waiting waiting = window.add(bytes, now);
                 shares.add(new Share(window, waiting));

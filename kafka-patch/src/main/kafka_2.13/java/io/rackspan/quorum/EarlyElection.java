@@ -19,21 +19,19 @@ import org.apache.kafka.raft.KafkaRaftClient;
 import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.raft.NetworkChannel;
 import org.apache.kafka.raft.RaftRequest;
+import org.apache.kafka.server.network.BrokerEndPoint;
 import org.apache.kafka.server.util.Scheduler;
 
 import io.rackspan.common.DynamicSettings;
 import io.rackspan.common.FailoverSettings;
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.RackRules;
+import io.rackspan.network.Handshakes;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import java.io.IOException;
 import java.net.ConnectException;
-import java.net.InetSocketAddress;
-import java.net.Proxy;
-import java.net.Socket;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -58,7 +56,6 @@ public final class EarlyElection implements NetworkChannel, MetadataPublisher {
     /** The least time between two probes, for a voter that keeps failing while the others reach the leader. */
     static final long REST_MS = 500;
 
-    private static final int CONNECT_TIMEOUT_MS = 1000;
     private static final Logger LOG = LoggerFactory.getLogger(EarlyElection.class);
 
     private final int nodeId;
@@ -131,8 +128,7 @@ public final class EarlyElection implements NetworkChannel, MetadataPublisher {
     }
 
     private boolean isEnabled(MetadataImage now) {
-        RackRules rules = RackRules.NONE.updated(now.features(), now.configs());
-        return RackspanVersion.hasEarlyFailover(rules.level()) && rules.requiresRacks()
+        return RackRules.NONE.updated(now.features(), now.configs()).applies(Rule.EARLY_ELECTION)
             && FailoverSettings.of(DynamicSettings.resolve(serverProperties, dynamicValues(now, ""),
                 dynamicValues(now, Integer.toString(nodeId)))).fencesEarly();
     }
@@ -143,12 +139,8 @@ public final class EarlyElection implements NetworkChannel, MetadataPublisher {
 
     /** Kafka's network client reports a refusal, a timeout and a closed connection alike. */
     private static boolean refuses(Node node) {
-        try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-            socket.connect(new InetSocketAddress(node.host(), node.port()), CONNECT_TIMEOUT_MS);
-            return false;
-        } catch (IOException e) {
-            return e instanceof ConnectException;
-        }
+        BrokerEndPoint address = new BrokerEndPoint(node.id(), node.host(), node.port());
+        return new Handshakes(address).attempt() instanceof ConnectException;
     }
 
     @Override

@@ -12,6 +12,8 @@ import org.apache.kafka.raft.RaftRequest;
 import org.apache.kafka.raft.RaftResponse;
 import org.apache.kafka.server.util.Scheduler;
 
+import io.rackspan.common.FailoverTimes;
+
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,8 +28,6 @@ import java.util.function.Supplier;
  */
 final class LeaderSearch {
 
-    /** A leader holds a fetch for up to 500 ms. */
-    static final long OVERDUE_MS = 750;
     static final long REPEAT_MS = 250;
 
     private static final String TASK = "leader-search";
@@ -51,7 +51,7 @@ final class LeaderSearch {
 
     /** Call it for each fetch that an observer sends. */
     void watch(RaftRequest.Outbound fetch) {
-        var search = scheduler.scheduleOnce(TASK, () -> askOtherVoters(fetch), OVERDUE_MS);
+        var search = scheduler.scheduleOnce(TASK, () -> askOtherVoters(fetch), FailoverTimes.OVERDUE_MS);
         // A pending task would keep the fetched records in memory.
         fetch.completion.thenRun(() -> search.cancel(false));
     }

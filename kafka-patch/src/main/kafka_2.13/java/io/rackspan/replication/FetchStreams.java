@@ -19,7 +19,7 @@ import org.apache.kafka.storage.internals.log.AppendOrigin;
 import com.yammer.metrics.core.Meter;
 
 import io.rackspan.common.PipeliningConfigs;
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.RackRules;
 
 import java.util.HashSet;
@@ -62,7 +62,7 @@ public final class FetchStreams {
 
     /** True if the request belongs to a stream and this broker serves streams. Otherwise it is an ordinary fetch. */
     public boolean accepts(FetchRequest request, RackRules rules) {
-        return rules != null && RackspanVersion.hasPipelining(rules.level()) &&
+        return RackRules.orNone(rules).applies(Rule.STREAM_SUPPORT) &&
             request.isFromFollower() && StreamFields.Request.of(request.data()) != null &&
             replicas.config().getBoolean(PipeliningConfigs.FETCH_STREAM_ENABLE);
     }

@@ -5,6 +5,7 @@ import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.server.ApiVersionManager;
 
 import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 
 import java.io.IOException;
 import java.nio.channels.SelectableChannel;
@@ -52,6 +53,6 @@ public final class SendBuffers {
 
     private boolean isLeftToKernel(String clientId) {
         return FETCHER.matcher(clientId).matches() &&
-            RackspanVersion.hasPipelining(RackspanVersion.levelIn(versions.features().finalizedFeatures()));
+            Rule.STREAM_SUPPORT.isAvailable(RackspanVersion.levelIn(versions.features().finalizedFeatures()));
     }
 }

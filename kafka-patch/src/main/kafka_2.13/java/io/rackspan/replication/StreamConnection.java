@@ -17,6 +17,7 @@ import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.network.BrokerEndPoint;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
@@ -122,13 +123,12 @@ public final class StreamConnection implements BlockingSend {
         return sentNanos.size() + arrived.size();
     }
 
-    void send(FetchRequest request, int timeoutMs) throws IOException {
+    void send(FetchRequest request, int timeoutMs) {
         long deadline = time.milliseconds() + timeoutMs;
         // The client is not ready while it writes the previous request or re-authenticates.
         while (!client.isReady(leader, time.milliseconds())) {
             if (client.connectionFailed(leader) || time.milliseconds() > deadline) {
-                throw new IOException("Connection to " + node + " was lost or did not accept a request within " +
-                    timeoutMs + " ms");
+                throw lost("was lost or did not accept a request within " + timeoutMs + " ms");
             }
             poll(POLL_MS);
         }
@@ -149,19 +149,23 @@ public final class StreamConnection implements BlockingSend {
     }
 
     /** Waits for the next response. The client's request timeout bounds the wait. */
-    Arrival take() throws IOException {
+    Arrival take() {
         while (arrived.isEmpty()) {
             poll(POLL_MS);
         }
         return arrived.removeFirst();
     }
 
-    private void poll(long timeoutMs) throws IOException {
+    private void poll(long timeoutMs) {
         for (ClientResponse response : client.poll(timeoutMs, time.milliseconds())) {
             if (!(response.responseBody() instanceof FetchResponse body)) {
-                throw new IOException("Connection to " + node + " was disconnected before the response was read");
+                throw lost("was disconnected before the response was read");
             }
             arrived.add(new Arrival(body, sentNanos.removeFirst()));
         }
+    }
+
+    private UncheckedIOException lost(String how) {
+        return new UncheckedIOException(new IOException("Connection to " + node + " " + how));
     }
 }

@@ -13,6 +13,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.utils.LogContext;
+import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.PartitionFetchState;
 import org.apache.kafka.server.ReplicaFetch;
 import org.apache.kafka.server.ResultWithPartitions;
@@ -22,24 +23,25 @@ import org.apache.kafka.storage.internals.log.DirectorySpace;
 import org.slf4j.Logger;
 
 import io.rackspan.common.PipeliningConfigs;
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
+import io.rackspan.contact.PeerContacts;
 import io.rackspan.metadata.RackRules;
 import io.rackspan.network.Handshakes;
 
 import java.io.File;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 
 import scala.Function0;
 
 /**
  * Kafka's connection of a fetcher to its leader, which switches to a stream while that pays: a topic of the fetcher
  * requires more than one rack, and the leader is far enough away. The fetcher thread sees one response at a time, each
- * for its current positions, exactly as with ordinary fetches.
+ * for its current positions, exactly as with ordinary fetches. The {@link PeerContacts} learn of each.
  */
 public class StreamingEndPoint extends RemoteLeaderEndPoint {
 
@@ -56,6 +58,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
     private final Function0<Object> brokerEpoch;
     private final boolean hasConfiguredBuffer;
     private final LeaderDistance distance;
+    private final PeerContacts.Peer leader;
 
     private long minRoundTripNanos;
     private boolean wanted;
@@ -79,7 +82,16 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         this.metadataVersion = metadataVersion;
         this.brokerEpoch = brokerEpoch;
         this.hasConfiguredBuffer = config.originals().containsKey("replica.socket.receive.buffer.bytes");
-        this.distance = new LeaderDistance(new Handshakes(connection.brokerEndPoint())::takeAtLeast);
+        Handshakes handshakes = new Handshakes(connection.brokerEndPoint());
+        this.distance = new LeaderDistance(handshakes::takeAtLeast);
+        // Kafka's tests pass a mocked replica manager, which has no contacts.
+        this.leader = Objects.requireNonNullElseGet(replicas.peerContacts(), () -> new PeerContacts(Time.SYSTEM))
+            .peer(connection.brokerEndPoint().id());
+        leader.probeWith(handshakes::succeed);
+        connection.receipts().onSlowBytes(() -> {
+            leader.heard();
+            replicas.stallWatch().foundNarrow(connection.brokerEndPoint().id());
+        });
     }
 
     @Override
@@ -109,25 +121,30 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
 
     @Override
     public Map<TopicPartition, FetchResponseData.PartitionData> fetch(FetchRequest.Builder request) {
-        if (!connection.isStreaming()) {
-            Map<TopicPartition, FetchResponseData.PartitionData> response = super.fetch(request);
-            if (wanted && System.nanoTime() - nextAttemptNanos >= 0) {
-                beginIfFar();
-            }
-            return response;
-        }
-        boolean completed = false;
+        leader.asked();
         try {
-            Map<TopicPartition, FetchResponseData.PartitionData> response = exchange(request);
-            completed = true;
+            var response = connection.isStreaming() ? exchange(request) : fetchOnce(request);
+            leader.answered();
             return response;
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        } finally {
-            if (!completed) {
-                connection.endStream();
-            }
+        } catch (Exception e) { // Kafka's Scala code throws undeclared checked exceptions.
+            leader.failed();
+            connection.endStream();
+            throw e;
         }
+    }
+
+    @Override
+    public void close() {
+        leader.abandoned();
+        super.close();
+    }
+
+    private Map<TopicPartition, FetchResponseData.PartitionData> fetchOnce(FetchRequest.Builder request) {
+        Map<TopicPartition, FetchResponseData.PartitionData> response = super.fetch(request);
+        if (wanted && System.nanoTime() - nextAttemptNanos >= 0) {
+            beginIfFar();
+        }
+        return response;
     }
 
     /** Decides at intervals whether settings and partitions call for a stream and receipts. True if it did so now. */
@@ -137,16 +154,14 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
             return false;
         }
         nextReviewNanos = now + REVIEW_NANOS;
-        RackRules rules = replicas.metadataCache() == null ? null : replicas.metadataCache().rackRules();
-        boolean hasLevel = rules != null && RackspanVersion.hasPipelining(rules.level());
-        if (hasLevel && !hasConfiguredBuffer) {
+        RackRules rules = RackRules.of(replicas.metadataCache());
+        if (rules.applies(Rule.STREAM_SUPPORT) && !hasConfiguredBuffer) {
             connection.leaveBufferToKernel();
         }
-        boolean requiresRacks =
-            hasLevel && partitions.stream().anyMatch(partition -> rules.declaredRacks(partition.topic()) > 1);
-        connection.receipts().sendWith(requiresRacks ? () -> emptyFetch().build() : null);
+        Predicate<Rule> applies = rule -> partitions.stream().anyMatch(each -> rules.applies(rule, each.topic()));
+        connection.receipts().sendWith(applies.test(Rule.EARLY_REMOVAL) ? () -> emptyFetch().build() : null);
         // A stream sends records at once, which would ignore a minimum size and a full disk.
-        wanted = requiresRacks && !lacksRoom() &&
+        wanted = applies.test(Rule.FETCH_STREAMS) && !lacksRoom() &&
             config.getBoolean(PipeliningConfigs.FETCH_STREAM_ENABLE) && config.replicaFetchMinBytes() <= 1;
         long configured = TimeUnit.MILLISECONDS.toNanos(config.getInt(PipeliningConfigs.FETCH_STREAM_MIN_RTT_MS));
         if (!wanted || configured != minRoundTripNanos) {
@@ -190,8 +205,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
     }
 
     /** Reports the changes, fills the window and returns the next response. */
-    private Map<TopicPartition, FetchResponseData.PartitionData> exchange(FetchRequest.Builder empty)
-        throws IOException {
+    private Map<TopicPartition, FetchResponseData.PartitionData> exchange(FetchRequest.Builder empty) {
         while (stream.hasChanges() || connection.outstanding() < window.requests(System.nanoTime())) {
             FetchRequest request = empty.build();
             stream.fill(request.data(), (int) TimeUnit.NANOSECONDS.toMicros(window.gapNanos()));

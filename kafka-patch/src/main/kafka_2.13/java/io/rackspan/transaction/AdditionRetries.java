@@ -8,6 +8,7 @@ import org.apache.kafka.metadata.MetadataCache;
 import org.apache.kafka.server.config.ServerConfigs;
 import org.apache.kafka.server.util.Scheduler;
 
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.RackRules;
 
 import java.util.Map;
@@ -82,6 +83,7 @@ public final class AdditionRetries {
     public Errors offsetsError(Errors result, long waitedMs) {
         boolean mayBeCutOff = result == Errors.NETWORK_EXCEPTION
             || result == Errors.CONCURRENT_TRANSACTIONS && waitedMs >= DEFAULT_LIMIT_MS;
-        return mayBeCutOff && RackRules.enforcesRacks(metadata.rackRules()) ? Errors.COORDINATOR_NOT_AVAILABLE : result;
+        return mayBeCutOff && RackRules.of(metadata).applies(Rule.COORDINATOR_LOOKUP)
+            ? Errors.COORDINATOR_NOT_AVAILABLE : result;
     }
 }

@@ -8,6 +8,7 @@ import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.metadata.LeaderAndIsr;
 import org.apache.kafka.metadata.MetadataCache;
 
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.RackRules;
 
 import java.util.Objects;
@@ -48,7 +49,7 @@ public final class CachedCoordinators {
 
     private synchronized boolean claimRefresh(Job job, int epochOfAddition) {
         if (coordinatorEpoch(job.offsets()) <= Objects.requireNonNullElse(refreshedEpochs.get(job), 0)
-                || !RackRules.enforcesRacks(metadata.rackRules())) {
+                || !RackRules.of(metadata).applies(Rule.COORDINATOR_LOOKUP)) {
             return false;
         }
         // If the coordinator has moved since, the former one may have taken the offsets, and the job looks up nothing.

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.transaction;
 
-import kafka.cluster.Partition;
 import kafka.server.ReplicaManager;
 
 import org.apache.kafka.common.TopicPartition;
@@ -10,8 +9,7 @@ import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartiti
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Time;
 
-import io.rackspan.common.FailoverConfigs;
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.RackRules;
 
 import java.util.Set;
@@ -25,26 +23,21 @@ public final class ReplacedBroker {
 
     private static final Set<Errors> RETRIED_AT_SAME_LEADER =
         Set.of(Errors.NOT_ENOUGH_REPLICAS, Errors.NOT_ENOUGH_RACKS, Errors.CONCURRENT_TRANSACTIONS);
-    /** Shorter than the silence before any early fencing. */
-    private static final long SILENCE_MS = FailoverConfigs.MIN_TIMEOUT_MS * 3 / 4;
-
     private final ReplicaManager replicas;
     private final ToIntFunction<String> partitionFor;
-    private final Time time;
 
     public ReplacedBroker(ReplicaManager replicas, ToIntFunction<String> partitionFor, Time time) {
         this.replicas = replicas;
         this.partitionFor = partitionFor;
-        this.time = time;
     }
 
     /** The error of the coordinator. After COORDINATOR_NOT_AVAILABLE, the client looks it up again. */
     public Errors report(String transactionalId, Errors error) {
-        if (error == Errors.NONE || transactionalId == null || !hasLostController()) {
+        if (error == Errors.NONE || transactionalId == null) {
             return error;
         }
         var log = new TopicPartition(Topic.TRANSACTION_STATE_TOPIC_NAME, partitionFor.applyAsInt(transactionalId));
-        return mayHaveSuccessor(log) ? Errors.COORDINATOR_NOT_AVAILABLE : error;
+        return mayBeFenced(Rule.STALE_COORDINATOR, log) ? Errors.COORDINATOR_NOT_AVAILABLE : error;
     }
 
     /** The same for each partition of a verification. */
@@ -56,26 +49,12 @@ public final class ReplacedBroker {
 
     /** The error of a transactional write. After NOT_LEADER_OR_FOLLOWER, the client refreshes its metadata. */
     public Errors reportWrite(TopicPartition partition, Errors error) {
-        return RETRIED_AT_SAME_LEADER.contains(error) && hasLostController() && mayHaveSuccessor(partition)
-            && RackRules.guardsAgainstStaleLeaders(replicas.metadataCache().rackRules(), partition.topic())
+        return RETRIED_AT_SAME_LEADER.contains(error) && mayBeFenced(Rule.STALE_LEADER, partition)
             ? Errors.NOT_LEADER_OR_FOLLOWER : error;
     }
 
-    private boolean hasLostController() {
-        // Kafka's tests pass a mocked replica manager, which has no contact.
-        return replicas.controllerContact() != null && replicas.controllerContact().silentMs() >= SILENCE_MS;
-    }
-
-    private boolean mayHaveSuccessor(TopicPartition log) {
-        RackRules rules = replicas.metadataCache().rackRules();
-        return RackRules.enforcesRacks(rules) && RackspanVersion.hasEarlyFailover(rules.level())
-            && replicas.onlinePartition(log).exists(this::hasSilentFollower);
-    }
-
-    /** A successor stops fetching. */
-    private boolean hasSilentFollower(Partition log) {
-        long silentSinceMs = time.milliseconds() - SILENCE_MS;
-        return log.remoteReplicas().exists(follower -> replicas.metadataCache().hasAliveBroker(follower.brokerId())
-            && follower.stateSnapshot().lastFetchTimeMs() < silentSinceMs);
+    private boolean mayBeFenced(Rule rule, TopicPartition log) {
+        return RackRules.of(replicas.metadataCache()).applies(rule, log.topic())
+            && replicas.onlinePartition(log).exists(partition -> partition.leaderDoubt().mayBeFenced());
     }
 }

@@ -3,11 +3,11 @@ package org.apache.kafka.controller;
 
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.metadata.BrokerHeartbeatReply;
-import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 
 import io.rackspan.common.FailoverSettings;
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.FailoverTimes;
+import io.rackspan.common.Rule;
 import io.rackspan.failover.BadDirectory;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.failover.EarlyFencing;
@@ -32,12 +32,6 @@ import java.util.function.Supplier;
 final class BadDisks {
 
     private static final Logger LOG = LoggerFactory.getLogger(BadDisks.class);
-
-    /** A disk gets this multiple of the silence after which a broker is fenced early. */
-    private static final long TIMEOUT_FACTOR = 5;
-
-    /** Leaders move this long before the fencing. librdkafka discards a new leader if the old one is not listed. */
-    private static final long LISTED_MS = 2000;
 
     private record Decision(long brokerEpoch, long atMs) { }
 
@@ -86,7 +80,7 @@ final class BadDisks {
         if (risksUncleanElection(broker)) {
             return false;
         }
-        heartbeat.setWantFence(heartbeat.wantFence() || nowMs - decision.atMs >= LISTED_MS);
+        heartbeat.setWantFence(heartbeat.wantFence() || nowMs - decision.atMs >= FailoverTimes.HUNG_LISTED_MS);
         return true;
     }
 
@@ -121,8 +115,8 @@ final class BadDisks {
 
     /** The stall from which a broker is fenced. No stall is long enough while that is turned off. */
     private long hungMs(FailoverSettings settings) {
-        return settings.fencesEarly() && RackspanVersion.hasEarlyFailover(managers.features().rackspanLevel())
-            ? TIMEOUT_FACTOR * settings.timeoutMs() : Long.MAX_VALUE;
+        return settings.fencesEarly() && Rule.EARLY_FAILOVER.isAvailable(managers.features().rackspanLevel())
+            ? FailoverTimes.hungMs(settings) : Long.MAX_VALUE;
     }
 
     /**
@@ -130,15 +124,7 @@ final class BadDisks {
      * minimums. Its own replica need not be in sync: clients keep asking a listed broker for metadata.
      */
     private boolean helpsWrites(int broker, IntPredicate works) {
-        ReplicationControlManager partitions = managers.partitions();
-        return partitions.topicIds().entrySet().stream()
-            .filter(topic -> partitions.recovery(topic.getKey()).rules().declaredRacks() > 1)
-            .anyMatch(topic -> partitions.partitionsOf(topic.getValue()).values().stream()
-                .anyMatch(partition -> Replicas.contains(partition.replicas, broker)
-                    && moves.minimums(topic.getKey(), partition).test(workingIsr(partition, works))));
-    }
-
-    private static List<Integer> workingIsr(PartitionRegistration partition, IntPredicate works) {
-        return Replicas.toList(partition.isr).stream().filter(works::test).toList();
+        return moves.hasReplica(broker, moves::failsOverEarly, (topic, partition) -> moves.minimums(topic, partition)
+            .test(Replicas.toList(partition.isr).stream().filter(works::test).toList()));
     }
 }

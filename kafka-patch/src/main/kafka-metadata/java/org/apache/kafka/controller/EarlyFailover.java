@@ -8,7 +8,7 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 import io.rackspan.common.DynamicSettings;
 import io.rackspan.common.FailoverSettings;
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.failover.EarlyFencing;
 import io.rackspan.failover.FailoverMetrics;
@@ -87,25 +87,20 @@ final class EarlyFailover {
     /** The changes for those of the partitions that {@link IsolatedLeaders#electPreferred} serves. */
     Map<TopicIdPartition, ApiMessageAndVersion> electAcrossCuts(Collection<TopicIdPartition> ids) {
         Map<TopicIdPartition, ApiMessageAndVersion> changes = new HashMap<>();
-        if (RackspanVersion.hasEarlyFailover(managers.features.rackspanLevel())) {
-            Term now = term();
-            Reachability view =
-                now.witnesses.observe(managers.brokers.brokerRegistrations().values(), settings(), time.hiResClockMs());
-            ids.forEach(id -> now.isolated.electPreferred(id, view).ifPresent(change -> changes.put(id, change)));
-        }
+        Reachability view = observe(time.hiResClockMs());
+        ids.forEach(id -> term().isolated.electPreferred(id, view).ifPresent(change -> changes.put(id, change)));
         return changes;
     }
 
     private ControllerResult<Void> step() {
         long nowMs = time.hiResClockMs();
-        if (budget.isSpent(nowMs) || !RackspanVersion.hasEarlyFailover(managers.features.rackspanLevel())) {
+        if (budget.isSpent(nowMs) || !Rule.EARLY_FAILOVER.isAvailable(managers.features.rackspanLevel())) {
             return ControllerResult.of(List.of(), null);
         }
-        Term now = term();
-        Reachability view = now.witnesses.observe(managers.brokers.brokerRegistrations().values(), settings(), nowMs);
-        List<ApiMessageAndVersion> records = now.silent.step(view, nowMs);
+        Reachability view = observe(nowMs);
+        List<ApiMessageAndVersion> records = term().silent.step(view, nowMs);
         if (records.isEmpty()) {
-            records = now.isolated.step(view, nowMs);
+            records = term().isolated.step(view, nowMs);
         }
         if (records.isEmpty()) {
             budget.foundNothing(nowMs);
@@ -113,6 +108,10 @@ final class EarlyFailover {
             submit.accept(this::step);
         }
         return ControllerResult.of(records, null);
+    }
+
+    private Reachability observe(long nowMs) {
+        return term().witnesses.observe(managers.brokers.brokerRegistrations().values(), settings(), nowMs);
     }
 
     private FailoverSettings settings() {
@@ -125,7 +124,7 @@ final class EarlyFailover {
         if (term == null || term.heartbeats != heartbeats) {
             EarlyFencing fencing = new EarlyFencing();
             term = new Term(heartbeats, new Witnesses(),
-                new SilentBrokers(fencing, managers.brokers, managers.partitions, managers.configs, metrics::fenced),
+                new SilentBrokers(fencing, managers, metrics::fenced),
                 new IsolatedLeaders(managers.partitions, metrics::handedOver),
                 new BadDisks(managers, disks, fencing, new SearchBudget(time), submit),
                 new FullDisks(managers.partitions, disks, submit));

@@ -7,7 +7,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
 
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.protocol.Electable;
 
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ record ElectableSets(ReplicationControlManager partitions, ClusterControlManager
     /** The records that mark a broker in all electable sets, as it may lack records. They come behind these records. */
     List<ApiMessageAndVersion> uncleanMembers(int broker, List<ApiMessageAndVersion> records) {
         List<ApiMessageAndVersion> marked = new ArrayList<>();
-        if (!RackspanVersion.hasElectableSets(features.rackspanLevel())) {
+        if (!Rule.ELECTABLE_SETS.isAvailable(features.rackspanLevel())) {
             return marked;
         }
         PendingPartitions pending = new PendingPartitions(records);

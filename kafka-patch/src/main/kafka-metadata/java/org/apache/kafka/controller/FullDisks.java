@@ -26,14 +26,12 @@ final class FullDisks {
     /** The interval between looks at the partitions of a full broker. */
     private static final long REVIEW_MS = 1000;
 
-    private final ReplicationControlManager partitions;
     private final DiskReports reports;
     private final EarlyFailover.Submit submit;
     private final LeaderMoves moves;
     private final Map<Integer, Long> nextReviewMs = new HashMap<>();
 
     FullDisks(ReplicationControlManager partitions, DiskReports reports, EarlyFailover.Submit submit) {
-        this.partitions = partitions;
         this.reports = reports;
         this.submit = submit;
         this.moves = new LeaderMoves(partitions);
@@ -59,7 +57,7 @@ final class FullDisks {
     }
 
     private Optional<ApiMessageAndVersion> move(TopicIdPartition id, List<Uuid> full) {
-        PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
+        PartitionRegistration partition = moves.partitions().getPartition(id.topicId(), id.partitionId());
         Uuid own = partition.directory(partition.leader);
         if (!full.contains(own)) {
             return Optional.empty();

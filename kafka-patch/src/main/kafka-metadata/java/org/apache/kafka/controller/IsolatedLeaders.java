@@ -8,7 +8,6 @@ import org.apache.kafka.server.common.TopicIdPartition;
 
 import io.rackspan.failover.Isolation;
 import io.rackspan.failover.Reachability;
-import io.rackspan.metadata.RecoveryRules;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,12 +27,10 @@ final class IsolatedLeaders {
     private static final Logger LOG = LoggerFactory.getLogger(IsolatedLeaders.class);
 
     private final Isolation isolation = new Isolation();
-    private final ReplicationControlManager partitions;
     private final LeaderMoves moves;
     private final IntConsumer onMoved;
 
     IsolatedLeaders(ReplicationControlManager partitions, IntConsumer onMoved) {
-        this.partitions = partitions;
         this.moves = new LeaderMoves(partitions);
         this.onMoved = onMoved;
     }
@@ -55,14 +52,13 @@ final class IsolatedLeaders {
     }
 
     private Optional<ApiMessageAndVersion> handOver(TopicIdPartition id, Reachability view) {
-        String topic = partitions.getTopic(id.topicId()).name();
-        RecoveryRules rules = partitions.recovery(topic).rules();
-        if (rules.declaredRacks() <= 1) {
+        String topic = moves.partitions().getTopic(id.topicId()).name();
+        if (!moves.failsOverEarly(topic)) {
             return Optional.empty();
         }
-        PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
+        PartitionRegistration partition = moves.partitions().getPartition(id.topicId(), id.partitionId());
         List<Integer> replicas = Replicas.toList(partition.replicas);
-        List<Integer> alive = replicas.stream().filter(replica -> rules.isAlive(partition, replica)).toList();
+        List<Integer> alive = moves.alive(topic, partition);
         Predicate<List<Integer>> meetsMinimums = moves.minimums(topic, partition);
         for (Isolation.Successor next : isolation.successors(view, partition.leader, alive, meetsMinimums)) {
             List<Integer> leaving = replicas.stream().filter(replica -> !next.reached().contains(replica)).toList();
@@ -79,18 +75,17 @@ final class IsolatedLeaders {
      * site can meet the minimums, so only the operator can say which one continues. The replica may be in the ELR.
      */
     Optional<ApiMessageAndVersion> electPreferred(TopicIdPartition id, Reachability view) {
-        PartitionRegistration partition = partitions.getPartition(id.topicId(), id.partitionId());
+        PartitionRegistration partition = moves.partitions().getPartition(id.topicId(), id.partitionId());
         int preferred = partition.preferredReplica();
         Predicate<Integer> isCutOff = replica -> view.isCutOffEvenIfExcused(replica, partition.leader);
         if (!view.settings().handsOver() || !isCutOff.test(preferred)) {
             return Optional.empty();
         }
-        String topic = partitions.getTopic(id.topicId()).name();
-        RecoveryRules rules = partitions.recovery(topic).rules();
+        String topic = moves.partitions().getTopic(id.topicId()).name();
         List<Integer> replicas = Replicas.toList(partition.replicas);
-        List<Integer> alive = replicas.stream().filter(replica -> rules.isAlive(partition, replica)).toList();
+        List<Integer> alive = moves.alive(topic, partition);
         List<Integer> reached = alive.stream().filter(isCutOff.negate()).toList();
-        if (rules.declaredRacks() <= 1 || alive.stream().map(view::rack).distinct().count() != 2
+        if (!moves.failsOverEarly(topic) || alive.stream().map(view::rack).distinct().count() != 2
                 || moves.minimums(topic, partition).test(reached)) {
             return Optional.empty();
         }

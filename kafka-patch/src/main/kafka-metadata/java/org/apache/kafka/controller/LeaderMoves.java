@@ -8,23 +8,20 @@ import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
 
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.EligibleSpan;
+import io.rackspan.metadata.RecoveryRules;
 
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
 /** Takes leadership from a broker that is not fenced and may still be running, by an ordinary clean election. */
-final class LeaderMoves {
-
-    private final ReplicationControlManager partitions;
-
-    LeaderMoves(ReplicationControlManager partitions) {
-        this.partitions = partitions;
-    }
+record LeaderMoves(ReplicationControlManager partitions) {
 
     List<TopicIdPartition> ledBy(int broker) {
         List<TopicIdPartition> led = new ArrayList<>();
@@ -49,6 +46,24 @@ final class LeaderMoves {
         return ledBy(broker).stream()
             .filter(id -> configs.uncleanLeaderElectionEnabledForTopic(partitions.getTopic(id.topicId()).name()))
             .anyMatch(id -> move(id, leaving, replica -> true).isEmpty());
+    }
+
+    boolean failsOverEarly(String topic) {
+        RecoveryRules rules = partitions.recovery(topic).rules();
+        return Rule.EARLY_FAILOVER.applies(rules.level(), rules.declaredRacks() > 1, true);
+    }
+
+    /** True if the broker has a replica of a partition that passes the test, in a topic that passes the filter. */
+    boolean hasReplica(int broker, Predicate<String> filter, BiPredicate<String, PartitionRegistration> test) {
+        return partitions.topicIds().entrySet().stream().filter(topic -> filter.test(topic.getKey()))
+            .anyMatch(topic -> partitions.partitionsOf(topic.getValue()).values().stream()
+                .anyMatch(each -> Replicas.contains(each.replicas, broker) && test.test(topic.getKey(), each)));
+    }
+
+    /** The replicas whose brokers are active and whose logs are online. */
+    List<Integer> alive(String topic, PartitionRegistration partition) {
+        RecoveryRules rules = partitions.recovery(topic).rules();
+        return Replicas.toList(partition.replicas).stream().filter(id -> rules.isAlive(partition, id)).toList();
     }
 
     /** The test of an ISR against the minimums that are in force, so a degrade counts. */

@@ -18,6 +18,7 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 
 import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.BrokerRacks;
 import io.rackspan.metadata.InternalTopics;
 import io.rackspan.metadata.LevelObstacles;
@@ -282,7 +283,7 @@ final class RackspanLevel {
 
     private Optional<String> reasonNotToLower(short to) {
         List<String> reasons = to == 0 ? reasonsAgainstStock() : new ArrayList<>();
-        Collection<String> topics = RackspanVersion.hasElectableSets(to) ? List.of() : electable.get();
+        Collection<String> topics = Rule.ELECTABLE_SETS.isAvailable(to) ? List.of() : electable.get();
         if (!topics.isEmpty())
             reasons.add(LevelObstacles.electableSets(topics));
         return together(reasons);

@@ -9,7 +9,6 @@ import org.apache.kafka.server.common.TopicIdPartition;
 
 import io.rackspan.failover.EarlyFencing;
 import io.rackspan.failover.Reachability;
-import io.rackspan.metadata.RecoveryRules;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,19 +26,14 @@ final class SilentBrokers {
     private static final Logger LOG = LoggerFactory.getLogger(SilentBrokers.class);
 
     private final EarlyFencing fencing;
-    private final ClusterControlManager brokers;
-    private final ReplicationControlManager partitions;
-    private final ConfigurationControlManager configs;
+    private final EarlyFailover.Managers managers;
     private final LeaderMoves moves;
     private final Runnable onDecision;
 
-    SilentBrokers(EarlyFencing fencing, ClusterControlManager brokers, ReplicationControlManager partitions,
-                  ConfigurationControlManager configs, Runnable onDecision) {
+    SilentBrokers(EarlyFencing fencing, EarlyFailover.Managers managers, Runnable onDecision) {
         this.fencing = fencing;
-        this.brokers = brokers;
-        this.partitions = partitions;
-        this.configs = configs;
-        this.moves = new LeaderMoves(partitions);
+        this.managers = managers;
+        this.moves = new LeaderMoves(managers.partitions());
         this.onDecision = onDecision;
     }
 
@@ -49,7 +43,7 @@ final class SilentBrokers {
         boolean helps = candidates.stream().anyMatch(broker -> helpsWrites(broker, view))
             || isSiteLost(candidates, view) && candidates.stream().anyMatch(broker -> helpsReads(broker, view, nowMs));
         List<Integer> silent = helps
-            ? candidates.stream().filter(broker -> !moves.risksUncleanElection(broker, candidates, configs))
+            ? candidates.stream().filter(broker -> !moves.risksUncleanElection(broker, candidates, managers.configs()))
                 .toList() : List.of();
         List<ApiMessageAndVersion> records = new ArrayList<>();
         for (int broker : silent) {
@@ -63,8 +57,8 @@ final class SilentBrokers {
         }
         if (records.isEmpty()) {
             silent.stream().filter(broker -> fencing.isDue(broker, nowMs)).findFirst().ifPresent(broker -> {
-                partitions.handleBrokerFenced(broker, records);
-                brokers.heartbeatManager().fence(broker);
+                managers.partitions().handleBrokerFenced(broker, records);
+                managers.brokers().heartbeatManager().fence(broker);
             });
         }
         return records;
@@ -75,32 +69,28 @@ final class SilentBrokers {
         return !candidates.isEmpty() && view.isRackSilent(view.rack(candidates.get(0)))
             && view.suspects().stream()
                 .noneMatch(suspect -> view.heard().stream().anyMatch(witness -> view.hears(witness, suspect)))
-            && brokers.brokerRegistrations().values().stream().map(BrokerRegistration::rack).distinct().count() == 2;
+            && managers.brokers().brokerRegistrations().values().stream().map(BrokerRegistration::rack)
+                .distinct().count() == 2;
     }
 
     /** True if the other site can take over a partition that requires racks from the broker, or has just done so. */
     private boolean helpsReads(int broker, Reachability view, long nowMs) {
         return fencing.isUnderWay(broker, view.brokers().get(broker), nowMs) || moves.ledBy(broker).stream()
-            .filter(id -> partitions.recovery(partitions.getTopic(id.topicId()).name()).rules().declaredRacks() > 1)
+            .filter(id -> moves.failsOverEarly(managers.partitions().getTopic(id.topicId()).name()))
             .anyMatch(id -> moves.move(id, view.suspects(), view::isHeard).isPresent());
     }
 
     /** True if the broker has a replica of a partition that requires racks and can accept writes without it. */
     private boolean helpsWrites(int broker, Reachability view) {
         long racks = view.heard().stream().map(view::rack).distinct().count();
-        return partitions.topicIds().entrySet().stream().anyMatch(topic ->
-            partitions.recovery(topic.getKey()).rules().declaredRacks() > 1
-                && configs.minInsyncRacks(topic.getKey()) <= racks
-                && partitions.partitionsOf(topic.getValue()).values().stream()
-                    .filter(partition -> Replicas.contains(partition.replicas, broker))
-                    .anyMatch(partition -> continuesWithHeard(topic.getKey(), partition, view)));
+        return moves.hasReplica(broker,
+            topic -> moves.failsOverEarly(topic) && managers.configs().minInsyncRacks(topic) <= racks,
+            (topic, partition) -> continuesWithHeard(topic, partition, view));
     }
 
     /** A replica outside the ISR counts only if the leader is silent, because it cannot catch up until that changes. */
     private boolean continuesWithHeard(String topic, PartitionRegistration partition, Reachability view) {
-        RecoveryRules rules = partitions.recovery(topic).rules();
-        int[] replicas = view.isHeard(partition.leader) ? partition.isr : partition.replicas;
-        return moves.minimums(topic, partition).test(Replicas.toList(replicas).stream()
-            .filter(replica -> view.isHeard(replica) && rules.isAlive(partition, replica)).toList());
+        return moves.minimums(topic, partition).test(moves.alive(topic, partition).stream().filter(view::isHeard)
+            .filter(id -> !view.isHeard(partition.leader) || Replicas.contains(partition.isr, id)).toList());
     }
 }

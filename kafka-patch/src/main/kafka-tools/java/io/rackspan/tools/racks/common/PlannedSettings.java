@@ -3,6 +3,7 @@ package io.rackspan.tools.racks.common;
 
 import org.apache.kafka.common.config.TopicConfig;
 
+import io.rackspan.common.Rule;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.LevelSettings;
@@ -92,7 +93,7 @@ public final class PlannedSettings {
     /** The cluster at another level of rackspan.version. It is not lowered below level 2 before its last electable set is empty. */
     public static ClusterView atLevel(ClusterView view, short level) {
         SortedMap<String, Topic> topics = new TreeMap<>(view.topics());
-        if (!RackspanVersion.hasElectableSets(level))
+        if (!Rule.ELECTABLE_SETS.isAvailable(level))
             topics.replaceAll((name, topic) -> new Topic(name, topic.own(), topic.partitions().stream().map(p -> p.withElectable(Electable.NONE)).toList()));
         return new ClusterView(level, view.elr(), view.brokers(), view.defaults(), topics, view.voters());
     }

@@ -3,7 +3,7 @@ package io.rackspan.tools.racks.drain;
 
 import org.apache.kafka.common.TopicPartition;
 
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
@@ -188,7 +188,7 @@ public final class DrainPlan {
 
     /** True for a complete replica outside the ISR, which the controller elects if the link to its site is cut. */
     private static boolean mayCrossCut(ClusterView view, Partition partition, int replica) {
-        return RackspanVersion.hasEarlyFailover(view.level()) && view.span(partition.replicas()) == 2
+        return Rule.EARLY_FAILOVER.isAvailable(view.level()) && view.span(partition.replicas()) == 2
             && view.isAlive(replica) && !view.racksOf(partition.isr()).contains(view.rackOf(replica))
             && (partition.electable().isEmpty() ? partition.elr().contains(replica)
                 : partition.electable().mayLead(replica));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.inspect;
 
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
@@ -145,7 +145,7 @@ final class StatusReport {
 
     /** The site to drain is the one that this host does not reach, or else either. */
     private void addDrainStep(Report report) {
-        if (outage.areSitesApart() && RackspanVersion.hasEarlyFailover(view.level())) {
+        if (outage.areSitesApart() && Rule.EARLY_FAILOVER.isAvailable(view.level())) {
             report.next("Before a degrade, move the leaders to one site, or both will hold the only copy of records. "
                 + "The move discards what the drained site has accepted with acks=1 since the cut:",
                 output.command("drain", "--rack", outage.cutOffRacks().stream().findFirst().orElse(view.racks().last()),

@@ -4,6 +4,7 @@ package io.rackspan.tools.racks.preflight;
 import org.apache.kafka.common.config.ConfigResource;
 
 import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.LevelObstacles;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.prediction.ClusterView;
@@ -102,7 +103,7 @@ public final class PreflightReport {
         }
         String others = LevelObstacles.withoutSettings(check.reasons);
         withTopics(withSettings(withCause(report, others), stock.set(), "stock Kafka does not know "));
-        if (RackspanVersion.hasEarlyFailover(stock.level())) {
+        if (Rule.EARLY_FAILOVER.isAvailable(stock.level())) {
             report.next("First go to level 2 and wait for the producers' delivery.timeout.ms, or a broker restart can "
                 + "duplicate their retries:", output.kafkaCommand("kafka-features.sh", "downgrade", "--feature",
                 RackspanVersion.FEATURE_NAME + "=2"));

@@ -6,7 +6,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 
-import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.Verdict;
 import io.rackspan.tools.racks.common.PlannedSettings;
@@ -107,7 +107,7 @@ public final class PreflightVerb implements Verb {
 
     private static PlannedReserves reserves(Invocation call, ClusterView view, LevelCheck check)
             throws ExecutionException, InterruptedException {
-        if (RackspanVersion.hasDiskReserve(check.from()) || !RackspanVersion.hasDiskReserve(check.to())) {
+        if (Rule.DISK_RESERVE.isAvailable(check.from()) || !Rule.DISK_RESERVE.isAvailable(check.to())) {
             return PlannedReserves.NONE;
         }
         List<Integer> responding = view.brokers().keySet().stream()

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.rackspan.cluster;
+package io.rackspan.contact;
+
+import io.rackspan.common.FailoverTimes;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -7,19 +9,19 @@ import java.util.function.Supplier;
 
 /**
  * What a leader has learned about another broker across all partitions: its usual replication delay, when it last made
- * progress, and how often it has stalled. Times are those of {@link StallWatch#clockMs}. Only {@link #fetched},
+ * progress, and how often it has stalled. Times are those of the stall watch's clock. Only {@link #fetched},
  * {@link #advanced}, {@link #receiving} and {@link #foundNarrow} are called outside the rounds of the watch.
  */
-final class FollowerPace {
+public final class FollowerPace {
 
     /** Each period of this length without a stall cancels one earlier stall. */
-    static final long CALM_MS = 60_000;
+    public static final long CALM_MS = 60_000;
 
     /** How long a link counts as narrow after a slow response. */
-    static final long NARROW_MS = 10_000;
+    public static final long NARROW_MS = 10_000;
 
     /** The least usual delay on a narrow link, where fetches and receipts queue behind records or are lost. */
-    static final long NARROW_DELAY_MS = 500;
+    public static final long NARROW_DELAY_MS = 500;
 
     /** Assumed until the first sample. It covers two round trips of 400 ms. */
     private static final long ASSUMED_DELAY_MS = 375;
@@ -31,10 +33,19 @@ final class FollowerPace {
     private static final long NO_SAMPLE = -1;
     private static final long NOT_STALLED = Long.MAX_VALUE;
 
-    /** A fetcher's last {@link Receipt}, which is valid for the partitions that it has fetched since that time. */
+    /** The values of replica.early.removal.lag.ms, replica.lag.time.max.ms and replica.fetch.wait.max.ms. */
+    public interface Limits {
+        long thresholdMs();
+
+        long maxLagMs();
+
+        long fetchWaitMs();
+    }
+
+    /** A fetcher's last receipt, which is valid for the partitions that it has fetched since that time. */
     private record Receiving(long fetchedSinceMs, long atMs) { }
 
-    private final Supplier<StallWatch.Settings> settings;
+    private final Supplier<Limits> settings;
     private final Map<String, Receiving> byFetcher = new ConcurrentHashMap<>();
     private double usualDelayMs = ASSUMED_DELAY_MS;
     private boolean isMeasured = false;
@@ -51,28 +62,28 @@ final class FollowerPace {
     private volatile long fetchedAtMs;
     private volatile boolean isSuspected = false;
 
-    FollowerPace(Supplier<StallWatch.Settings> settings) {
+    FollowerPace(Supplier<Limits> settings) {
         this.settings = settings;
     }
 
     /** Doubles from the second stall on, so that a flapping follower is finally treated as Kafka treats it. */
-    long thresholdMs() {
-        StallWatch.Settings now = settings.get();
+    public long thresholdMs() {
+        Limits now = settings.get();
         return Math.max(now.thresholdMs(), Math.min(now.thresholdMs() << Math.max(0, stalls - 1), now.maxLagMs()));
     }
 
     /** The time without progress after which it is overdue. A fetch cycle can double a distant follower's delay. */
-    long limitMs() {
+    public long limitMs() {
         return thresholdMs() + 2 * Math.max((long) usualDelayMs, isNarrow ? NARROW_DELAY_MS : 0);
     }
 
     /** Records the delay of one append. It is capped, so that a long stall does not hide the next one. */
-    void sample(long delayMs) {
+    public void sample(long delayMs) {
         slowestSampleMs = Math.max(slowestSampleMs, Math.min(delayMs, Math.min(limitMs(), MAX_USUAL_DELAY_MS)));
     }
 
     /** Counts the slowest sample of the round, so that the number of partitions does not matter. */
-    void endRound(long nowMs, long realMs) {
+    public void endRound(long nowMs, long realMs) {
         countStalls(realMs);
         if (nowMs - fetchedAtMs > settings.get().fetchWaitMs() + limitMs()) {
             absentAtMs = nowMs;
@@ -98,28 +109,28 @@ final class FollowerPace {
     }
 
     /** Records that a partition continues without the broker. */
-    void stalled(long nowMs) {
+    public void stalled(long nowMs) {
         stalledAtMs = Math.min(stalledAtMs, nowMs);
     }
 
     /** Records that the broker has reported further records of any partition. */
-    void advanced(long nowMs) {
+    public void advanced(long nowMs) {
         if (advancedAtMs != nowMs) {
             advancedAtMs = nowMs;
         }
     }
 
-    long advancedAtMs() {
+    public long advancedAtMs() {
         return advancedAtMs;
     }
 
-    void receiving(String fetcher, long fetchedSinceMs, long nowMs) {
+    public void receiving(String fetcher, long fetchedSinceMs, long nowMs) {
         byFetcher.put(fetcher, new Receiving(fetchedSinceMs, nowMs));
         fetched(nowMs);
     }
 
     /** The time of the last receipt that is valid for a partition that counts as fetched until that time, or 0. */
-    long receivingAtMs(long fetchedUntilMs) {
+    public long receivingAtMs(long fetchedUntilMs) {
         long atMs = 0;
         for (Receiving receiving : byFetcher.values()) {
             atMs = receiving.fetchedSinceMs <= fetchedUntilMs ? Math.max(atMs, receiving.atMs) : atMs;
@@ -127,13 +138,13 @@ final class FollowerPace {
         return atMs;
     }
 
-    void foundNarrow(long realMs) {
+    public void foundNarrow(long realMs) {
         narrowUntilRealMs = realMs + NARROW_MS;
         isNarrow = true;
     }
 
     /** Called for each partition of each fetch, so it avoids writes. */
-    void fetched(long nowMs) {
+    public void fetched(long nowMs) {
         if (fetchedAtMs != nowMs) {
             fetchedAtMs = nowMs;
         }
@@ -143,7 +154,7 @@ final class FollowerPace {
     }
 
     /** Records that the broker has stalled on one partition. */
-    void suspect(long nowMs) {
+    public void suspect(long nowMs) {
         if (!isSuspected) {
             suspectedAtMs = nowMs;
             isSuspected = true;
@@ -154,8 +165,8 @@ final class FollowerPace {
      * True if this broker has fetched any partition since just before the other one was suspected. If both were absent,
      * the other one's limit starts again when this one returns.
      */
-    boolean hasOutlasted(FollowerPace stalled, long nowMs) {
-        return fetchedAtMs >= stalled.suspectedAtMs - StallWatch.LONGEST_ROUND_MS
+    public boolean hasOutlasted(FollowerPace stalled, long nowMs) {
+        return fetchedAtMs >= stalled.suspectedAtMs - FailoverTimes.PAUSE_MS
             && absentAtMs < nowMs - stalled.limitMs();
     }
 
@@ -163,7 +174,7 @@ final class FollowerPace {
      * True if the broker has stalled on one partition and fetches no other. Further partitions then skip the
      * threshold, or a transaction would wait for it once for each partition that it writes.
      */
-    boolean isSilent(long nowMs) {
+    public boolean isSilent(long nowMs) {
         return isSuspected && nowMs - fetchedAtMs >= limitMs();
     }
 }
