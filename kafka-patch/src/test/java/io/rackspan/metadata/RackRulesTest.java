@@ -9,9 +9,20 @@ import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
 
-import org.junit.jupiter.api.Test;
+import io.rackspan.common.Degrade;
+import io.rackspan.common.Rule;
 
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -56,6 +67,46 @@ final class RackRulesTest {
         assertSame(RackRules.NONE, replay(level(0)));
     }
 
+    private Set<Rule> applying(String topic) {
+        return Stream.of(Rule.values()).filter(rule -> rules.applies(rule, topic)).collect(Collectors.toSet());
+    }
+
+    private static ConfigRecord degrade(String topic, String from) {
+        Degrade degrade = new Degrade(1, from, Instant.EPOCH, Instant.MAX, "User:a", "test", 1);
+        return racks(ConfigResource.Type.TOPIC, topic, degrade.toString()).setName(Degrade.NAME);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3})
+    void aDegradeChangesTheMinimumAndNoRule(int level) {
+        for (String own : List.of("1", "2", "")) {
+            image = MetadataImage.EMPTY;
+            replay(level(level), racks(ConfigResource.Type.TOPIC, "plain", "1"), own.isEmpty()
+                ? racks(ConfigResource.Type.BROKER, "", "2") : racks(ConfigResource.Type.TOPIC, "t", own));
+            List<Set<Rule>> before = List.of(applying("t"), applying("plain"));
+            replay(racks(ConfigResource.Type.TOPIC, "t", "1"), degrade("t", own));
+            assertEquals(1, rules.minRacks("t"));
+            assertEquals(before, List.of(applying("t"), applying("plain")), "from '" + own + "'");
+        }
+    }
+
+    @Test
+    void rulesGoByTheLevelAndByTheTopicsThatRequireRacks() {
+        Set<Rule> everywhere = Set.of(Rule.ELECTABLE_SETS, Rule.DISK_RESERVE, Rule.STREAM_SUPPORT);
+        replay(level(3));
+        assertEquals(everywhere, applying("t"));
+        replay(racks(ConfigResource.Type.TOPIC, "t", "2"));
+        assertEquals(Set.of(Rule.values()), applying("t"));
+        assertEquals(EnumSet.complementOf(EnumSet.of(Rule.DUPLICATE_GUARDS, Rule.FETCH_STREAMS, Rule.READ_AHEAD,
+            Rule.EARLY_REMOVAL, Rule.EARLY_FAILOVER, Rule.STALE_LEADER)), applying("plain"));
+        replay(level(2));
+        assertEquals(Set.of(Rule.DUPLICATE_GUARDS, Rule.COORDINATOR_LOOKUP, Rule.ELECTABLE_SETS), applying("t"));
+        replay(level(1));
+        assertEquals(Set.of(Rule.DUPLICATE_GUARDS, Rule.COORDINATOR_LOOKUP), applying("t"));
+        replay(level(0));
+        assertEquals(Set.of(), applying("t"));
+    }
+
     @Test
     void theControllerCountsAlike() {
         Map<String, String> topic = Map.of("min.insync.racks", " 3 ");
@@ -69,6 +120,7 @@ final class RackRulesTest {
     @Test
     void aCacheThatIsNoRealOneHasNoRules() {
         assertTrue(RackRules.isOff(null));
+        assertSame(RackRules.NONE, RackRules.of(null));
         assertEquals(1, RackRules.minRacks(null, "t"));
     }
 

@@ -5,6 +5,20 @@
  * them from small hooks. {@link io.rackspan.cluster.PartitionHooks} handles the events that involve several gates or
  * lead to a proposal.
  *
+ * <h2>Subjects</h2>
+ * <ul>
+ * <li>Leadership: PartitionHooks, PartitionInternals, Leadership, PendingNote, ProposalBackoff, HandOver and the
+ *     classes named Electable*, with FollowerDelays.</li>
+ * <li>Acknowledgements: AckQuorum, the classes named Quorum*, ProduceAcks, AcksAllScope, Exposure, HeldListOffsets,
+ *     ElrGate, LedgerGate and StrictCommits.</li>
+ * <li>The ISR: EarlyRemovalGate, StallWatch, WatchedFollower, FollowerLag, Receipt, SlowFollowers and
+ *     ThrottleExemptions.</li>
+ * <li>Rejections: RackGates, RackSpan, RackMetrics, ConsistencyGate, InternalWrites, Refusals, ShadowRefusals,
+ *     Rejections and their logs, RejectedBatches, EarlyBatches, RefusedMarkers and LeaderlessMarkers.</li>
+ * <li>Disks: DiskReserve and FullFollowers.</li>
+ * <li>Stale leaders: LeaderDoubt, SequenceGaps, StrandedConsumers and LeaderHints.</li>
+ * </ul>
+ *
  * <h2>The write path</h2>
  * <ol>
  * <li>Before the append, {@link io.rackspan.cluster.ConsistencyGate} rejects settings that can never be met and
