@@ -8,7 +8,7 @@ from pathlib import Path
 from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.ducktape_support.session import TestOutcome, failures, run_suite
-from harness.judge.check import Build, Result
+from harness.judge.check import Build, Result, State
 from harness.upstream_tests.patch_tests import run_patch_tests
 from harness.upstream_tests.related_tests import run_related_tests
 from harness.upstream_tests.session import NO_TIME, SuiteResult
@@ -25,7 +25,7 @@ def of_patches(build: Build, folder: Path, progress: Progress) -> Result:
     if not build.distribution.custom_name:
         return _NO_PATCHES
     found = run_patch_tests(build.distribution, folder, progress, _PATCH_TESTS_SECONDS)
-    return Result("skipped", "the patches have no tests") if found is None else result_of(found)
+    return Result("skipped", "the patches have no tests") if found is None else result_of(found, if_late="unknown")
 
 
 def of_kafka(build: Build, folder: Path, progress: Progress) -> Result:
@@ -35,15 +35,16 @@ def of_kafka(build: Build, folder: Path, progress: Progress) -> Result:
     return result_of(run_related_tests(build.distribution, folder, progress, _KAFKA_TESTS_SECONDS))
 
 
-def result_of(found: SuiteResult) -> Result:
-    """A suite in which no test passed has not passed either."""
+def result_of(found: SuiteResult, if_late: State = "skipped") -> Result:
+    """A suite in which no test passed has not passed either. `if_late` is its state if the time limit is the cause."""
     details = [*found.lines(), f"log: {found.log}"]
     if not found.ok:
         return Result("failed", f"{found.summary()} ({_first([*found.errors, *found.failed])})", details)
     if found.passed:
         return Result("passed", found.summary(), details)
-    is_late = any(reason.startswith(NO_TIME) for reason in found.left_out.values())
-    return Result("skipped", "no test finished within the time limit" if is_late else "no test applies", details)
+    if any(reason.startswith(NO_TIME) for reason in found.left_out.values()):
+        return Result(if_late, "no test finished within the time limit", details)
+    return Result("skipped", "no test applies", details)
 
 
 def of_system(build: Build, base: Build, folder: Path, progress: Progress) -> Result:

@@ -86,6 +86,16 @@ def test_a_suite_names_its_failures_and_needs_a_passed_test(found, state, named)
     assert result.state == state and named in result.summary
 
 
+@pytest.mark.parametrize(
+    ("passed", "left_out", "state"), [(0, NO_TIME, "unknown"), (3, NO_TIME, "passed"), (0, "deleted", "skipped")]
+)
+def test_there_is_no_verdict_if_none_of_the_patches_own_tests_finished(monkeypatch, acme, passed, left_out, state):
+    found = SuiteResult(Path("log"), passed, left_out={"AcmeTest": left_out})
+    monkeypatch.setattr(applicable_tests, "run_patch_tests", lambda *_: found)
+    result = applicable_tests.of_patches(acme, Path("results"), Progress())
+    assert result.state == state and "AcmeTest" in result.details[0]
+
+
 @pytest.mark.parametrize(("on_base", "state"), [("PASS", "failed"), ("FAIL", "unknown")])
 def test_a_system_test_is_blamed_only_if_the_base_passes_it(monkeypatch, acme, base, on_base, state):
     def run_suite(tests, results, given, *_, **__):
