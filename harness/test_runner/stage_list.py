@@ -84,6 +84,7 @@ LONG_TESTS: dict[str, tuple[str, ...]] = {
     "system_tests/sanity/networks_test.py": (),  # harness/tests/network/test_netns_cluster.py
     "system_tests/security/secured_test.py": (),  # harness/tests/tools/test_every_script.py
     "system_tests/third_party_clients/duplicates_test.py": (),  # acks/exactly_once_test
+    "system_tests/third_party_clients/fenced_leader_test.py": (),  # LeaderHintsTest, of JUnit
     "system_tests/third_party_clients/lowered_minimum_test.py": (),  # RejectedBatchesTest, of JUnit
     "system_tests/third_party_clients/mapping_test.py": (),  # planned_move_test
     "system_tests/third_party_clients/matrix_test.py": (),  # planned_move_test, with all clients

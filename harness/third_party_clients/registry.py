@@ -12,6 +12,7 @@ from typing import Literal
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 from harness.distribution.locate import Distribution, find
+from harness.third_party_clients.toolchains import NODE
 
 Language = Literal["Java", "Python", "Node", "Go", "C"]
 
@@ -22,6 +23,7 @@ class Client:
 
     `remedy` is a setting, and `remedy_options` make the program use it, without which the library has a defect
     after it gives records up. `short`: by default it gives a record up before a rack is back.
+    `older_of` is the key of the same library's newest release.
     """
 
     key: str
@@ -31,6 +33,12 @@ class Client:
     short: bool = False
     remedy: str = ""
     remedy_options: Mapping[str, str] = field(default_factory=dict)
+    older_of: str = ""
+
+    @property
+    def library(self) -> str:
+        """The name by which a program knows it, in any release."""
+        return self.older_of or self.key
 
     @property
     def skip_reason(self) -> str:
@@ -45,16 +53,15 @@ class Client:
             return ""
         if self.language == "C":
             return "" if shutil.which("kcat") else "kcat is not on PATH"
-        program = NODE_PROGRAM if self.language == "Node" else GO_PROGRAM
-        if not program.is_file():
-            return f"{_here(program)} was not built"
-        return "" if self.language == "Go" or shutil.which("node") else "node is not on PATH"
+        if not self._program.is_file():
+            return f"{_here(self._program)} was not built"
+        return "" if self.language == "Go" or self._node else NODE.missing
 
     @property
     def distribution(self) -> Distribution:
         """The folder of a Java client's jars. Raises RackspanError."""
-        if self.key == "java-3":
-            return Distribution(JAVA_3)
+        if self.key in _JAVA_JARS:
+            return Distribution(_JAVA_JARS[self.key])
         return find("rackspan" if self.ours else "stock")
 
     @property
@@ -65,17 +72,31 @@ class Client:
         if self.language == "C":
             return [sys.executable, "-m", "harness.third_party_clients.kcat_client", "VERB"]
         if self.language == "Node":
-            return [shutil.which("node") or "node", str(NODE_PROGRAM), "VERB", "--client", self.key]
-        return [str(GO_PROGRAM), "VERB", "--client", self.key]
+            return [str(self._node or "node"), str(self._program), "VERB", "--client", self.library]
+        return [str(self._program), "VERB", "--client", self.library]
+
+    @property
+    def _program(self) -> Path:
+        if self.language == "Node":
+            return NODE_PROGRAM
+        return _OLDER_GO_PROGRAM if self.older_of else GO_PROGRAM
+
+    @property
+    def _node(self) -> Path | str | None:
+        """KafkaJS also runs on the Node of Debian 12."""
+        return NODE.installed() or (shutil.which("node") if self.key == "kafkajs" else None)
 
 
 BUILT = project_root() / "build" / "clients"
 JAVA_3 = BUILT / "java-3"
 NODE_PROGRAM = BUILT / "node" / "client.js"
 GO_PROGRAM = BUILT / "go" / "client"
+_OLDER_GO_PROGRAM = BUILT / "go-older" / "client"
+_JAVA_JARS = {"java-3": JAVA_3, "java-newest": BUILT / "java-newest"}
 
 CLIENTS = (
     Client("rackspan", "Rackspan's Java client", "Java", ours=True),
+    Client("java-newest", "Apache Kafka's Java client, newest", "Java"),
     Client("java-4", "Apache Kafka's Java client", "Java"),
     Client("java-3", "Apache Kafka's Java client, 3.9", "Java"),
     Client("confluent-kafka", "librdkafka (confluent-kafka)", "Python"),
@@ -89,8 +110,12 @@ CLIENTS = (
     ),
     Client("aiokafka", "aiokafka", "Python"),
     Client("kafkajs", "KafkaJS", "Node", short=True),
-    Client("franz-go", "franz-go", "Go"),
+    # With idempotence, it never gives up a record that may be in the log.
+    Client("franz-go", "franz-go", "Go", remedy="DisableIdempotentWrite()", remedy_options={"idempotence": "off"}),
+    # Up to 1.21.6, it follows every leader hint (KIP-951), which it reads from 1.17 on.
+    Client("franz-go-older", "franz-go, 1.17", "Go", older_of="franz-go"),
     Client("sarama", "sarama", "Go", short=True),
+    Client("sarama-older", "sarama, 1.43", "Go", short=True, older_of="sarama"),
     Client("kcat", "kcat", "C"),
     Client("platformatic", "@platformatic/kafka", "Node", short=True),
 )

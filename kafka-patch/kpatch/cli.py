@@ -193,6 +193,10 @@ def _old_client(_: upstream.Upstream, __: argparse.Namespace) -> None:
     _lay_out("oldclient", paths.BUILD / "clients" / "java-3" / "libs")
 
 
+def _new_client(_: upstream.Upstream, __: argparse.Namespace) -> None:
+    _lay_out("newclient", paths.BUILD / "clients" / "java-newest" / "libs")
+
+
 def _spark_connector(_: upstream.Upstream, __: argparse.Namespace) -> None:
     _lay_out("sparkkafka", paths.BUILD / "clients" / "spark-kafka")
 
@@ -281,6 +285,7 @@ def main(argv: list[str] | None = None) -> int:
         "--jar", type=Path, default=paths.BUILD / "load" / "rackspan-load.jar"
     )
     command("old-client", _old_client, "copy the jars of the previous Java client")
+    command("new-client", _new_client, "copy the jars of the newest Java client")
     command("spark-connector", _spark_connector, "copy the jars of Spark's Kafka source and sink")
     command("object-store", _object_store, "copy the jars that Spark needs to read object stores")
     args = parser.parse_args(argv)

@@ -14,10 +14,12 @@ from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.ducktape_support.load_service import Acks
 from harness.ducktape_support.steered_service import Row
+from harness.lab import packages
 from harness.run_folder.run_folder import arrow_schema
 from harness.third_party_clients import prepare, registry
 from harness.third_party_clients.output import Records, report_read
 from harness.third_party_clients.registry import CLIENTS, named
+from harness.third_party_clients.toolchains import GO, NODE, Toolchain
 from system_tests.third_party_clients import outcomes, table
 from system_tests.third_party_clients.outcomes import ClientResult, Reported
 
@@ -75,16 +77,46 @@ def test_a_client_without_its_tools_is_named(tmp_path: Path, monkeypatch: pytest
     made: list[str] = []
     monkeypatch.setattr(prepare, "gradle", lambda tasks, label, progress: made.extend(tasks))
     monkeypatch.setattr(shutil, "which", lambda name: None if name == "npm" else f"/usr/bin/{name}")
+    monkeypatch.setattr(Toolchain, "installed", lambda self: Path("/new", self.program))
     progress = Progress()
     monkeypatch.setattr(progress, "note", notes.append)
     prepare.prepare(progress)
     assert notes == ["no npm on this machine: install it, or its clients are not run"]
-    assert made == ["--continue", "oldJavaClient", "sparkConnector", "goClient"]
+    assert made == [
+        "--continue",
+        "oldJavaClient",
+        "newJavaClient",
+        "sparkConnector",
+        "olderGoClient",
+        "goClient",
+        "-Pgo=/new/go",
+    ]
     monkeypatch.setattr(registry, "NODE_PROGRAM", project_root() / "build" / "none" / "client.js")
     assert named("kafkajs").skip_reason == "build/none/client.js was not built"
     r = ClientResult("c", "Client", skip_reason=named("kafkajs").skip_reason)
     outcomes.skipped([result(), r])
     assert r.violations == ["not run: build/none/client.js was not built"]
+
+
+def test_old_tools_without_micromamba_skip_only_the_newest_clients(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for name, version in {"go": "go version go1.19.8 linux/amd64", "node": "v18.20.4", "npm": "9.2.0"}.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\necho {version}\n")
+        (tmp_path / name).chmod(0o755)
+    notes: list[str] = []
+    made: list[str] = []
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setattr(packages, "cache_folder", lambda: tmp_path)
+    monkeypatch.setattr(registry, "NODE_PROGRAM", tmp_path / "node")
+    monkeypatch.setattr(prepare, "gradle", lambda tasks, label, progress: made.extend(tasks))
+    progress = Progress()
+    monkeypatch.setattr(progress, "note", notes.append)
+    prepare.prepare(progress)
+    assert [note.partition(":")[0] for note in notes] == [NODE.missing, GO.missing]
+    assert made == ["--continue", *prepare.TASKS]
+    assert named("kafkajs").skip_reason == ""
+    assert named("platformatic").skip_reason == "node 22.22 or later is not installed"
 
 
 def test_an_outage_that_ends_well() -> None:

@@ -172,6 +172,13 @@ class ClientGroup:
         return list(self.results.values())
 
 
+def runnable(clients: Sequence[Client]) -> list[Client]:
+    """Those that this machine can run. Raises AssertionError if there is none, or if one is missing in CI."""
+    missing = {c.title: c.skip_reason for c in clients if c.skip_reason}
+    assert len(missing) < (1 if os.environ.get("CI") else len(clients)), f"not run: {missing}"
+    return [c for c in clients if c.title not in missing]
+
+
 def wait_each(label: str, producers: Producers, settled: Callable[[str, Acks], bool], seconds: float) -> None:
     """Waits until it holds for each. Raises WaitTimeout."""
 

@@ -11,14 +11,18 @@ import (
 )
 
 type franz struct {
-	client *kgo.Client
-	topic  string
+	client       *kgo.Client
+	topic        string
+	isIdempotent bool
 }
 
 func connectFranz(o options) (producer, error) {
 	limits := []kgo.Opt{kgo.RecordDeliveryTimeout(time.Duration(o.deliveryMs) * time.Millisecond)}
 	if o.libraryRetries {
 		limits = nil
+	}
+	if o.withoutIdempotence {
+		limits = append(limits, kgo.DisableIdempotentWrite())
 	}
 	client, err := kgo.NewClient(append(limits, kgo.SeedBrokers(o.brokers()...),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
@@ -27,10 +31,10 @@ func connectFranz(o options) (producer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return franz{client, o.topic}, client.Ping(context.Background())
+	return franz{client, o.topic, !o.withoutIdempotence}, client.Ping(context.Background())
 }
 
-func (f franz) idempotent() bool { return true }
+func (f franz) idempotent() bool { return f.isIdempotent }
 
 func (f franz) send(partition int32, value []byte, answered func(offset int64, failure string)) {
 	record := &kgo.Record{Topic: f.topic, Partition: partition, Value: value}

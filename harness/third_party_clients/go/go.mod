@@ -1,11 +1,12 @@
 module rackspan/client
 
-go 1.19
+// The older releases, which still compile with Go 1.19 of Debian 12. newest.mod has the newest ones.
+go 1.21
 
 require (
 	github.com/IBM/sarama v1.43.3
-	github.com/twmb/franz-go v1.16.1
-	github.com/twmb/franz-go/pkg/kmsg v1.7.0
+	github.com/twmb/franz-go v1.17.0
+	github.com/twmb/franz-go/pkg/kmsg v1.8.0
 )
 
 require (

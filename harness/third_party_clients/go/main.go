@@ -103,7 +103,7 @@ type options struct {
 	records                                        int
 	rate, idleSeconds                              float64
 	deliveryMs                                     int
-	libraryRetries                                 bool
+	libraryRetries, withoutIdempotence             bool
 }
 
 func (o options) brokers() []string { return strings.Split(o.bootstrap, ",") }
@@ -182,7 +182,7 @@ func closed(stop chan struct{}) bool {
 }
 
 func main() {
-	if len(os.Args) < 2 || (os.Args[1] != "produce" && os.Args[1] != "read") {
+	if len(os.Args) < 2 {
 		usage()
 	}
 	var o options
@@ -197,24 +197,32 @@ func main() {
 	flags.Float64Var(&o.idleSeconds, "idle-seconds", 30, "time without a record after which reading ends")
 	flags.IntVar(&o.deliveryMs, "delivery-timeout-ms", 60000, "time limit of a record")
 	retries := flags.String("retries", "", "library: as often as the library does by default")
+	idempotence := flags.String("idempotence", "", "off: also if the library has it by default")
 	if err := flags.Parse(os.Args[2:]); err != nil {
 		fail(err)
 	}
 	lib, known := libraries[o.client]
-	if !known || (*retries != "" && *retries != "library") {
+	if !known || (*retries != "" && *retries != "library") || (*idempotence != "" && *idempotence != "off") {
 		usage()
 	}
-	o.libraryRetries = *retries != ""
-	run := func() error { return produce(lib, o) }
-	if os.Args[1] == "read" {
-		run = func() error { return lib.read(o) }
+	o.libraryRetries, o.withoutIdempotence = *retries != "", *idempotence != ""
+	var err error
+	switch verb := os.Args[1]; {
+	case verb == "produce":
+		err = produce(lib, o)
+	case verb == "read":
+		err = lib.read(o)
+	case verb == "transact" && o.client == "franz-go":
+		err = transactFranz(o)
+	default:
+		usage()
 	}
-	if err := run(); err != nil {
+	if err != nil {
 		fail(err)
 	}
 }
 
 func usage() {
-	fmt.Fprintln(os.Stderr, "usage: client produce|read --client franz-go|sarama --bootstrap B --topic T --records N ...; see README.md")
+	fmt.Fprintln(os.Stderr, "usage: client produce|read|transact --client franz-go|sarama --bootstrap B --topic T --records N ...; see README.md")
 	os.Exit(2)
 }

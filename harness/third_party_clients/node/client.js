@@ -1,4 +1,4 @@
-// A Node library as a program with the contract of ../README.md; --client names the library. Node 18 or later.
+// A Node library as a program with the contract of ../README.md; --client names the library.
 'use strict';
 
 const { parseArgs } = require('node:util');

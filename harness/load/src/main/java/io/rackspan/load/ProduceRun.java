@@ -8,7 +8,6 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.TimeoutException;
-import org.apache.kafka.common.utils.AppInfoParser;
 
 import java.io.IOException;
 import java.time.Duration;
@@ -329,8 +328,8 @@ final class ProduceRun {
         line.put("seed", settings.seed());
         line.put("connections", settings.connections());
         line.put("size", settings.size());
-        line.put("client_version", AppInfoParser.getVersion());
-        line.put("client_commit", AppInfoParser.getCommitId());
+        line.put("client_version", ClientVersion.get("version"));
+        line.put("client_commit", ClientVersion.get("commitId"));
         line.put("acks", effective.getString(ProducerConfig.ACKS_CONFIG));
         line.put("transaction_records", settings.transactionRecords());
         line.put("abort_every", settings.abortEvery());
