@@ -7,6 +7,7 @@ import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.common.Views;
 import io.rackspan.tools.racks.move.Mover.Outcome;
 
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.TimeoutException;
 
 import net.sourceforge.argparse4j.inf.Namespace;
@@ -67,6 +68,32 @@ final class MoverTest {
         assertEquals(8, run(Clusters.balanced(0)).moved().size());
         assertEquals(List.of(4L, 4L, 4L), List.of(replicas(3), replicas(4), replicas(5)));
         assertEquals(List.of(8, 2 * BATCH, 0), List.of(cluster.starts, cluster.mostAtOnce, cluster.throttled.size()));
+    }
+
+    /** Broker 3 is full, and still is at the end. The last moves end in second 200, if a topic is held until then. */
+    private Outcome relieve(Set<String> held) throws Exception {
+        cluster.disks = inventory -> Disks.leave(inventory, 3, 0);
+        cluster.held.addAll(held);
+        cluster.events.put(200, cluster.held::clear);
+        Inventory inventory = cluster.read();
+        Goal goal = Clusters.balanced(0);
+        return new Mover(cluster, goal, 100, new Progress(lines::add, Clusters.SIZE))
+            .run(inventory, Planner.plan(inventory, goal));
+    }
+
+    @Test
+    void aVolumeThatHasFilledUpAgainIsNotReportedAsRelieved() throws Exception {
+        cluster.view = Views.of("abccc", Clusters.topic("t", 11, 3, 1, 2), Clusters.topic("slow", 1, 1, 2, 4));
+        cluster.running.put(new TopicPartition("slow", 0), new Move("slow", 0, List.of(1, 2, 4), List.of(1, 2, 5)));
+        cluster.throttled.addAll(cluster.running.keySet());
+        Outcome outcome = relieve(Set.of("slow"));
+        assertEquals(Map.of(), outcome.blocked());
+        assertEquals(List.of(3), outcome.shortages().stream().map(Plan.Shortage::broker).toList());
+    }
+
+    @Test
+    void aVolumeThatIsAboutToDeleteItsMovedReplicasCountsAsRelieved() throws Exception {
+        assertEquals(List.of(), relieve(Set.of("t", "u")).shortages());
     }
 
     @Test

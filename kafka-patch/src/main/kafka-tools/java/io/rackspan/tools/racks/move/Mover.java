@@ -34,6 +34,9 @@ final class Mover {
     /** The wait for a broker, a leader or the controller, which covers a restart. */
     static final long PATIENCE_MS = 60_000;
 
+    /** The time that a broker gets to delete a moved replica, which is twice the default delay. */
+    private static final long DELETION_MS = 120_000;
+
     /** Limits the plans for topics that are created on the brokers that are being emptied. */
     private static final int MAX_PLANS = 5;
 
@@ -67,7 +70,7 @@ final class Mover {
      * @param last      the cluster at the end
      * @param moved     the moves that have completed
      * @param blocked   the reason for each partition that has not moved
-     * @param shortages the volumes that the last plan could not relieve
+     * @param shortages the volumes that are not relieved
      */
     record Outcome(Inventory last, List<Move> moved, Map<TopicPartition, String> blocked, List<Shortage> shortages) {
 
@@ -87,6 +90,7 @@ final class Mover {
     private final Set<TopicPartition> unreleased = new HashSet<>();
     private final Set<TopicPartition> unelected = new HashSet<>();
     private final Map<TopicPartition, Move> moved = new LinkedHashMap<>();
+    private final Map<TopicPartition, Long> movedAtMs = new HashMap<>();
 
     /** Moves that were rejected, changed by somebody else or given up. This run does not try them again. */
     private final Map<TopicPartition, String> failed = new LinkedHashMap<>();
@@ -134,7 +138,29 @@ final class Mover {
             blocked.putAll(outdated);
             blocked.putAll(failed);
         }
-        return new Outcome(now, List.copyOf(moved.values()), blocked, plan.shortages());
+        return new Outcome(now, List.copyOf(moved.values()), blocked, shortages());
+    }
+
+    /** Adds the volumes that are low now to those of the plan, because clients can write faster than moves free. */
+    private List<Shortage> shortages() {
+        List<Shortage> found = new ArrayList<>(plan.shortages());
+        if (goal instanceof Goal.Balanced) {
+            now.storage().forEach((broker, storage) -> storage.volumes().forEach(volume -> {
+                long lacking = volume.shortage() - undeletedBytes(broker);
+                if (lacking > 0 && storage.sizes().keySet().stream().anyMatch(volume::holds) && found.stream()
+                        .noneMatch(each -> each.broker() == broker && each.directory().equals(volume.paths()))) {
+                    found.add(new Shortage(broker, volume.paths(), lacking, "it needs more than the moves have freed"));
+                }
+            }));
+        }
+        return found;
+    }
+
+    /** The size of the moved replicas that a broker may still have to delete. */
+    private long undeletedBytes(int broker) {
+        return moved.values().stream().filter(move -> move.before().contains(broker) && !move.after().contains(broker)
+                && cluster.nowMs() - movedAtMs.get(move.id()) < DELETION_MS)
+            .mapToLong(move -> now.size(move.id(), move.after())).sum();
     }
 
     /** Replaces the queue with a plan for the latest reading. */
@@ -244,6 +270,7 @@ final class Mover {
             if (partition != null && hasReplicas(partition, move.after())) {
                 moved.merge(id, move,
                     (first, last) -> new Move(id.topic(), id.partition(), first.before(), last.after()));
+                movedAtMs.put(id, cluster.nowMs());
                 movedBytes += move.copies() * now.size(id, move.after());
                 if (move.before().stream().anyMatch(broker -> planned.isOnLowVolume(id, broker))) {
                     freeingUntilMs = cluster.nowMs() + PATIENCE_MS;
