@@ -19,6 +19,7 @@ import org.apache.kafka.storage.internals.log.AppendOrigin;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.apache.kafka.storage.internals.log.VerificationGuard;
 import org.apache.kafka.storage.internals.log.WatchedDisk;
+import org.apache.kafka.test.TestUtils;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 import scala.Tuple2;
 import scala.jdk.javaapi.CollectionConverters;
@@ -91,6 +93,16 @@ final class FullDiskTest extends StalledFollowerTest {
             disk.setFree(2 * RESERVE);
             broker.produce(acks);
             assertEquals(2, broker.logEnd());
+        }
+    }
+
+    @Test
+    void theSizeOfALogIsKnownWhileAnAppendHangs() throws Exception {
+        lead(Map.of(), 1);
+        UnifiedLog log = broker.partition().localLogOrException();
+        Object lock = TestUtils.fieldValue(log, UnifiedLog.class, "lock");
+        synchronized (lock) {
+            assertEquals(log.size(), CompletableFuture.supplyAsync(log::sizeWithoutLock).get(30, TimeUnit.SECONDS));
         }
     }
 

@@ -63,7 +63,7 @@ final class SpaceWatchTest {
             this.device = device;
             UnifiedLog log = mock(UnifiedLog.class, withSettings().stubOnly());
             when(log.parentDir()).thenReturn(getAbsolutePath());
-            when(log.size()).thenAnswer(call -> stored);
+            when(log.sizeWithoutLock()).thenAnswer(call -> stored);
             logs.add(log);
             directories.add(this);
         }

@@ -107,7 +107,7 @@ public final class SpaceWatch implements MetadataPublisher {
         long bytes = 0;
         for (UnifiedLog log : logs) {
             if (volume.equals(volumes.get(log.parentDir()))) {
-                bytes += log.size();
+                bytes += log.sizeWithoutLock();
             }
         }
         return bytes;

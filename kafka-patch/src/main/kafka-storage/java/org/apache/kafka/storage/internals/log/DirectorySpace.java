@@ -136,7 +136,7 @@ public final class DirectorySpace implements AutoCloseable {
 
     /**
      * Asks the file system for its free space. Appends that are in progress count as written. The logs are added up
-     * only while space is short, because that takes their locks. The caller must not hold the lock of a log.
+     * only while space is short, because a broker can have thousands.
      */
     public synchronized State measure() {
         unmeasuredBytes.set(0);
