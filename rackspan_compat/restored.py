@@ -9,6 +9,7 @@ _PROVIDED = {
     "harness.services.replicas": {"scenarios": "parse replica_rows"},
     "harness.services.topics": {"topics": "Topics"},
     "harness.soak.campaign": {"scenarios": "play"},
+    "harness.test_runner.stage_list": {"stages": "LONG_TESTS RACK_FOLDERS SAFETY beside_the_plan=half_beside_the_plan"},
     "spark_analysis.checker.anomalies": {"anomalies": "anomaly"},
     "spark_analysis.checker.check": {"check": "SLOT_NS cached frames told totals unread"},
     "spark_analysis.checker.history": {"history": "EXPECTED LATER PLACE PRODUCERS RECORD faults nodes_sum"},

@@ -45,7 +45,7 @@ from harness.test_runner.stage_list import (
     ACKS_TESTS,
     CLEAN_ROOT,
     COMPILED,
-    SAFETY,
+    SAFETY_STAGES,
     SYSTEM_TESTS,
     ListedStage,
 )
@@ -238,7 +238,7 @@ def _for_changes(
     install([GIT], progress)
     files = changed_files(project_root(), since)
     if with_system_tests:
-        safety = [item for item in listed if item.name in SAFETY]
+        safety = [item for item in listed if item.name in SAFETY_STAGES]
         chosen = [*chosen, *safety, *stage_selection.changed_system_tests(folder, files)]
     if others := [item.name for item in stage_selection.touched(listed, files) if item not in chosen]:
         progress.note(f"also affected, and run by --changed --full: {', '.join(others)}")
@@ -251,7 +251,7 @@ def _prepare(stages: list[str], tests: list[Path], *, full: bool, checks: bool, 
     needs = [*BUILD, NETWORKS, *(CLIENTS if clients else ()), *((SHELLCHECK,) if "shellcheck" in stages else ())]
     of_harness = {"harness", "harness clusters"} & set(stages)
     needs += [*(BACKENDS if of_harness else ()), *((BROWSER,) if "analysis" in stages else ())]
-    needs += [FILE_SYSTEMS] if full or SAFETY.keys() & stages else []
+    needs += [FILE_SYSTEMS] if full or SAFETY_STAGES.keys() & stages else []
     watched = of_harness or {ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, "monitoring")
     packaged = {"patch tool", COMPILED, CLEAN_ROOT} & set(stages)
     needs += [*((DEBIAN_TESTS,) if packaged else ()), *(DEBIAN_CHECKS if packaged - {"patch tool"} else ())]

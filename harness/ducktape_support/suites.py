@@ -110,6 +110,24 @@ def _included(file: Path, seen: set[Path]) -> list[Path]:
     return found
 
 
+def symbols_in(suite: str) -> list[str]:
+    """The files and `file::Class.method` that a suite of the project selects, without loading any test.
+
+    The suite may have no imports and no patterns.
+    """
+    file = project_root() / suite
+    suites = read_yaml(file, "test suite")
+    assert isinstance(suites, dict)
+
+    def expanded(entries: Sequence[str]) -> set[Path]:
+        paths = [(file.parent / entry).resolve() for entry in entries]
+        return {test for path in paths for test in (path.rglob("*_test.py") if path.is_dir() else [path])}
+
+    parts = [part if isinstance(part, dict) else {"included": part} for part in suites.values()]
+    tests = {test for part in parts for test in expanded(part["included"]) - expanded(part.get("excluded", []))}
+    return [str(test.relative_to(project_root())) for test in sorted(tests)]
+
+
 def include(chosen: Sequence[Path], *folders: str) -> bool:
     """Checks whether chosen tests are in one of these folders of the system tests, or are a folder that one is in."""
     wanted = [project_root() / "system_tests" / folder for folder in folders]

@@ -8,7 +8,7 @@ import shlex
 import sys
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
-from functools import cache, partial
+from functools import partial
 from pathlib import Path
 
 from harness.cluster.disk_image import obstacle
@@ -16,7 +16,7 @@ from harness.common.errors import usage_error
 from harness.common.paths import project_root
 from harness.common.seeds import first_seed
 from harness.distribution.build import gradle_command
-from harness.ducktape_support.suites import chosen_tests
+from harness.ducktape_support.suites import chosen_tests, symbols_in
 from harness.network.netns_support import attempt
 from harness.test_runner.second_attempts import OPTIONS
 from harness.test_runner.test_stages import Stage
@@ -30,68 +30,14 @@ SYSTEM_TESTS = "system tests"  # those that a user names
 ACKS_TESTS = "acks system tests"
 RACK_TESTS = "rack system tests"
 SELECTED_TESTS = "selected system tests"
-# The stages of --safety and their folders of system tests.
-SAFETY: dict[str, tuple[str, ...]] = {
-    "recovery tests": ("recovery",),
-    SELECTED_TESTS: (),
-    "replication tests": ("replication",),
-    "failover and upgrade tests": ("failover", "upgrade"),
+# The stages of --safety and those that the shards divide, with their suites in system_tests/suites/stages.
+SAFETY_STAGES = {
+    "recovery tests": "recovery",
+    SELECTED_TESTS: "selected",
+    "replication tests": "replication",
+    "failover and upgrade tests": "failover",
 }
-# The stage SELECTED_TESTS: the most telling test of subjects that are otherwise left to the shards.
-SELECTED = (
-    "system_tests/disks/full_disk_test.py::FullDisk.test_all_disks_fill_up_at_full_load",
-    "system_tests/recovery/preferred_leader_test.py::PreferredLeader.test_elected_on_request",
-    "system_tests/sites/cut_link_test.py::CutLink.test_with_the_controller_in_a_third_location",
-    "system_tests/upgrade/release_test.py::ReleaseUpgrade.test_release_3_is_upgraded_and_starts_again_after_a_crash",
-)
-# Files in the folders of SAFETY that run in the shards.
-SHARDED = (
-    # A test of --safety covers most of what these check.
-    "system_tests/recovery/preferred_leader_test.py",  # its test in SELECTED
-    "system_tests/upgrade/formatted_test.py",  # rolling_test
-    # These need an earlier release, which takes minutes.
-    "system_tests/upgrade/full_load_test.py",
-    "system_tests/upgrade/older_stock_test.py",
-    "system_tests/upgrade/release_test.py",
-    "system_tests/upgrade/unversioned_test.py",
-)
-# The remaining system tests form two stages of about the same length. Other folders than these belong to ACKS_TESTS.
-RACK_FOLDERS = ("proposals", "rack_outage", "upgrade")
-# If one of those two stages is named without --full, it runs only the listed tests of these files.
-LONG_TESTS: dict[str, tuple[str, ...]] = {
-    "system_tests/acks/compatibility_test.py": ("Compatibility.test_refused_by_brokers_that_do_not_know_it",),
-    "system_tests/acks/electable_set_lost_test.py": (),  # ElectableUncleanElectionsTest, of JUnit
-    "system_tests/acks/lagging_follower_elected_test.py": (),  # planned_move_test
-    "system_tests/acks/leader_cut_off_test.py": (),  # planned_move_test
-    "system_tests/frameworks/exactly_once_test.py": (),  # acks/exactly_once_test
-    "system_tests/frameworks/slow_follower_test.py": (),  # acks/read_your_writes_test
-    "system_tests/frameworks/spark_test.py": (),  # rack_down_test, with other clients
-    "system_tests/monitoring/alerts_test.py": (),  # harness/tests/distribution/test_alerts.py
-    "system_tests/proposals/kip_427/worked_examples_test.py": (),  # rack_down_test, predictions_test
-    "system_tests/proposals/kip_637/avoided_partitions_test.py": (),  # ReadyPartitionsClusterTest, of JUnit
-    "system_tests/rack_outage/controller_lost_test.py": (),  # acks/silent_controller_test
-    "system_tests/rack_outage/dark_rack_test.py": (),  # UnreachableLeadersTest, of JUnit
-    "system_tests/rack_outage/drain_test.py": (),  # DrainVerbTest, of JUnit
-    "system_tests/rack_outage/drawn_predictions_test.py": (),  # predictions_test
-    "system_tests/rack_outage/moved_racks_test.py": (
-        "MovedRacks.test_a_wrong_label_is_corrected_without_a_lost_write",
-    ),
-    "system_tests/rack_outage/three_commands_test.py": (),  # degrade_test
-    "system_tests/rack_outage/two_racks_lost_test.py": (),  # acks/rack_lost_test
-    "system_tests/rack_outage/uneven_racks_test.py": (),  # acks/min_racks_test
-    "system_tests/rack_outage/waiting_test.py": (),  # markers_test
-    "system_tests/sanity/harness_test.py": ("Harness.test_a_node_that_fails_is_named",),
-    "system_tests/sanity/networks_test.py": (),  # harness/tests/network/test_netns_cluster.py
-    "system_tests/security/secured_test.py": (),  # harness/tests/tools/test_every_script.py
-    "system_tests/third_party_clients/duplicates_test.py": (),  # acks/exactly_once_test
-    "system_tests/third_party_clients/fenced_leader_test.py": (),  # LeaderHintsTest, of JUnit
-    "system_tests/third_party_clients/lowered_minimum_test.py": (),  # RejectedBatchesTest, of JUnit
-    "system_tests/third_party_clients/mapping_test.py": (),  # planned_move_test
-    "system_tests/third_party_clients/matrix_test.py": (),  # planned_move_test, with all clients
-    "system_tests/third_party_clients/planned_move_test.py": ("ClientsMoved.test_nothing_is_lost_at_level_2",),
-    "system_tests/upgrade/release_test.py": (),  # level_test
-    "system_tests/upgrade/unversioned_test.py": (),  # LevelChangesTest and NodeRulesTest, of JUnit
-}
+SHARDED_STAGES = {ACKS_TESTS: "acks", RACK_TESTS: "racks"}
 # All of the main job's comparison runs, and claims nothing.
 SHORT = ("--rounds", "2", "--block", "2", "--warmup", "2", "--jvm", "quick")
 CAMPAIGN = 6 * 3600.0  # seconds that a long stage may take on a busy machine
@@ -165,9 +111,11 @@ def _cluster_stages(folder: Path, full: bool) -> list[ListedStage]:
     documents = pytest_stage("documents", ("README.md", "docs", *HARNESS), reports, "harness/tests", "-m", marks)
     pipeline = (*HARNESS, "spark_analysis")
     return [
-        *(system_stage(name, _safety_tests(name), folder / name.split()[0]) for name in SAFETY),
-        _system_tests(ACKS_TESTS, folder / "acks", full),
-        _system_tests(RACK_TESTS, folder / "racks", full),
+        *(system_stage(name, [suite_of(name)], folder / place) for name, place in SAFETY_STAGES.items()),
+        *(
+            replace(system_stage(name, [suite_of(name, short=not full)], folder / place), only_full="long tests")
+            for name, place in SHARDED_STAGES.items()
+        ),
         _with_variants("harness clusters", HARNESS, reports, full, "cluster and not documents", "harness/tests"),
         _rackspan("main job", pipeline, folder / "main", "run", *SHORT, "--results"),
         ListedStage(
@@ -297,43 +245,14 @@ def system_stage(name: str, arguments: list[str], folder: Path) -> ListedStage:
     return ListedStage(name, ("system_tests", *HARNESS), lambda: made.command, made.results, made.limit)
 
 
-def _system_tests(name: str, folder: Path, full: bool) -> ListedStage:
-    files = files_of(name)
-    made = system_stage(name, files if full else [test for file in files for test in _by_default(file)], folder)
-    return replace(made, only_full=f"all of {sum(file in LONG_TESTS for file in files)} files of {len(files)}")
+def suite_of(name: str, *, short: bool = False) -> str:
+    """The suite file of a stage. Those of SHARDED_STAGES also have a `short` one, which runs without --full."""
+    return f"system_tests/suites/stages/{(SAFETY_STAGES | SHARDED_STAGES)[name]}{'_short' if short else ''}.yml"
 
 
 def files_of(name: str) -> list[str]:
-    """The files of system tests in a stage of SAFETY, in ACKS_TESTS or in RACK_TESTS."""
-    halves = (ACKS_TESTS, RACK_TESTS)
-    return [file for half in halves for file in beside_the_plan(half) if (_safety_stage(Path(file)) or half) == name]
-
-
-def _safety_tests(name: str) -> list[str]:
-    return list(SELECTED) if name == SELECTED_TESTS else files_of(name)
-
-
-def _safety_stage(file: Path) -> str | None:
-    if str(file) in SHARDED:
-        return None
-    return next((name for name, folders in SAFETY.items() if file.parts[1] in folders), None)
-
-
-def _by_default(file: str) -> list[str]:
-    """The file, or the tests of it that run without --full."""
-    return [f"{file}::{test}" for test in LONG_TESTS[file]] if file in LONG_TESTS else [file]
-
-
-def beside_the_plan(name: str) -> list[str]:
-    """The files of system tests outside the plan: in RACK_FOLDERS for RACK_TESTS, otherwise in all other folders."""
-    files = _unplanned_files(project_root())
-    return [str(file) for file in files if (file.parts[1] in RACK_FOLDERS) == (name == RACK_TESTS)]
-
-
-@cache
-def _unplanned_files(root: Path) -> Sequence[Path]:
-    planned = chosen_tests([PLAN])
-    return sorted(p.relative_to(root) for p in (root / "system_tests").rglob("*_test.py") if p not in planned)
+    """The files of system tests that a stage of SAFETY_STAGES or SHARDED_STAGES runs whole with --full."""
+    return [test for test in symbols_in(suite_of(name)) if "::" not in test]
 
 
 def plan_stages(folder: Path) -> list[Stage]:

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from harness.test_runner import stage_list
 from harness.test_runner.shards import THIRDS, Shard, subset_options
-from harness.test_runner.stage_list import ACKS_TESTS, HARNESS, RACK_TESTS, SYSTEM_TESTS, ListedStage
+from harness.test_runner.stage_list import HARNESS, SHARDED_STAGES, SYSTEM_TESTS, ListedStage
 from harness.upstream_tests.patched_files import classes_for_patches
 
 UNDIVIDED = ("main job", "soak", "documents")  # each shard runs one of them
@@ -18,7 +18,7 @@ _USED_BY_ALL = ("rackspan", "pyproject.toml", "requirements.lock", "harness/test
 
 def safety_stages(folder: Path, third: int | None = None) -> list[ListedStage]:
     """The stages of --safety. Every third has all of the selected tests."""
-    stages = stage_list.select(stage_list.all_stages(folder, full=False), stage_list.SAFETY, full=False)
+    stages = stage_list.select(stage_list.all_stages(folder, full=False), stage_list.SAFETY_STAGES, full=False)
     return [item if third is None or item.name == stage_list.SELECTED_TESTS else _third(item, third) for item in stages]
 
 
@@ -29,7 +29,7 @@ def _third(stage: ListedStage, third: int) -> ListedStage:
 def shard_stages(folder: Path, shard: Shard) -> list[ListedStage]:
     """A shard's share of the tests that neither the default nor --safety runs, except those marked `slow`."""
     reports = folder / "reports"
-    system = [*stage_list.files_of(ACKS_TESTS), *stage_list.files_of(RACK_TESTS)]
+    system = [stage_list.suite_of(name) for name in SHARDED_STAGES]
     share = ("-p", "harness.test_runner.pytest_shards", *shard.options, "-m", LONG_PYTEST)
     return [
         stage_list.system_stage(SYSTEM_TESTS, [*shard.options, *system], folder / "shard"),
@@ -51,5 +51,5 @@ def touched(stages: Sequence[ListedStage], changed: Collection[Path]) -> list[Li
 
 def changed_system_tests(folder: Path, changed: Collection[Path]) -> list[ListedStage]:
     """A stage for the changed system tests that would otherwise wait for their shard, if there are any."""
-    files = [file for name in (ACKS_TESTS, RACK_TESTS) for file in stage_list.files_of(name) if Path(file) in changed]
+    files = [file for name in SHARDED_STAGES for file in stage_list.files_of(name) if Path(file) in changed]
     return [stage_list.system_stage(SYSTEM_TESTS, files, folder / "changed")] if files else []

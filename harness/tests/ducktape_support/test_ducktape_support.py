@@ -19,6 +19,7 @@ from ducktape.cluster.node_container import InsufficientResourcesError
 from ducktape.cluster.remoteaccount import RemoteCommandError
 from ducktape.tests import loader
 from ducktape.tests.session import SessionContext
+from ducktape.tests.test_context import TestContext as Context
 
 from harness.backends.local import LocalHost
 from harness.common.errors import Exit, RackspanError
@@ -29,7 +30,7 @@ from harness.common.wait import wait_for
 from harness.ducktape_support.host_account import HostAccount
 from harness.ducktape_support.rack_cluster import RackCluster, nodes_by_type
 from harness.ducktape_support.session import SessionResult, read_report, run_suite
-from harness.ducktape_support.suites import CLIENT_TESTS, chosen_tests, include
+from harness.ducktape_support.suites import CLIENT_TESTS, chosen_tests, include, symbols_in
 from harness.tests.support.limits import STUCK
 
 
@@ -278,14 +279,36 @@ def test_what_is_no_test_is_refused(path: str, words: str, tmp_path: Path) -> No
     assert words in str(caught.value) and caught.value.code is Exit.USAGE
 
 
-def test_suites_name_what_there_is() -> None:
-    files = sorted((project_root() / "system_tests/suites").glob("*.yml"))
-    for file in files:
-        paths = [file.parent / path for part in yaml.safe_load(file.read_text()).values() for path in part]
-        assert [path for path in paths if not path.exists()] == []
+SUITES = project_root() / "system_tests/suites"
+
+
+def loaded(*symbols: Path | str) -> list[Context]:
+    """The tests that ducktape selects. It raises an error if there are none."""
     tests = loader.TestLoader(SessionContext(session_id="1", results_dir=""), logging.getLogger("suites"))
-    found = {file.stem: {test.cls_name for test in tests.load([str(file)])} for file in files}
-    assert all(found.values())
+    return list(tests.load([str(project_root() / symbol) for symbol in symbols]))
+
+
+@pytest.mark.filterwarnings("ignore:The .warn. method is deprecated")  # ducktape passes over system_tests/tests
+def test_every_entry_of_a_suite_names_a_test() -> None:
+    known: set[Path] = set()
+    for test in loaded("system_tests"):
+        symbols = (test.file, f"{test.file}::{test.cls_name}", f"{test.file}::{test.cls_name}.{test.function_name}")
+        known |= {*map(Path, symbols), *Path(test.file).parents}
+    for file in SUITES.rglob("*.yml"):
+        for part in yaml.safe_load(file.read_text()).values():
+            entries = [*part["included"], *part.get("excluded", [])] if isinstance(part, dict) else part
+            assert [entry for entry in entries if (file.parent / entry).resolve() not in known] == [], file
+
+
+@pytest.mark.filterwarnings("ignore:The .warn. method is deprecated")  # ducktape passes over system_tests/tests
+@pytest.mark.variant
+def test_the_suites_of_stages_are_read_as_ducktape_reads_them() -> None:
+    for file in SUITES.glob("stages/*.yml"):
+        assert [test.test_id for test in loaded(file)] == [test.test_id for test in loaded(*symbols_in(str(file)))]
+
+
+def test_the_plan_and_the_smoke_suite_have_their_tests() -> None:
+    found = {name: {test.cls_name for test in loaded(SUITES / f"{name}.yml")} for name in ("smoke", "plan")}
     assert found["smoke"] == {"Harness", "Networks", "SpanningIsr"}
     assert {"SpanningIsr", "RackDown", "Lowering", "Thresholds", "DefaultAsStock", "Recovery"} == found["plan"]
 

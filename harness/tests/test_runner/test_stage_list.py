@@ -16,11 +16,13 @@ from harness.cli.app import app
 from harness.common import seeds
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
+from harness.ducktape_support.suites import symbols_in
 from harness.test_runner import stage_list
 from harness.test_runner.stage_list import (
     ACKS_TESTS,
-    LONG_TESTS,
     RACK_TESTS,
+    SAFETY_STAGES,
+    SHARDED_STAGES,
     ListedStage,
     all_stages,
     plan_stages,
@@ -46,7 +48,7 @@ def test_full_runs_every_stage_and_the_default_only_the_quick_ones() -> None:
         "JUnit tests of the patches",
         "patch tool",
     }
-    assert set(names(True)) >= {*names(False), *LONG, *stage_list.SAFETY, ACKS_TESTS, RACK_TESTS, "upstream tests"}
+    assert set(names(True)) >= {*names(False), *LONG, *SAFETY_STAGES, ACKS_TESTS, RACK_TESTS, "upstream tests"}
     assert len(names(True)) == len(set(names(True)))
 
 
@@ -64,7 +66,7 @@ def test_an_unknown_stage_is_refused_with_the_nearest_name() -> None:
 
 def test_the_default_says_what_it_skips() -> None:
     line = skipped_without_full(all_stages(Path("results"), False))
-    for part in ("--full", "soak", "documents", *stage_list.SAFETY, *LONG):
+    for part in ("--full", "soak", "documents", *SAFETY_STAGES, *LONG):
         assert part in line
 
 
@@ -101,24 +103,17 @@ def test_every_folder_of_tests_is_in_a_stage() -> None:
 
 def test_every_system_test_is_run_once_by_the_main_job_or_beside_it() -> None:
     root = project_root()
-    beside = [path for name in (ACKS_TESTS, RACK_TESTS, *stage_list.SAFETY) for path in stage_list.files_of(name)]
+    beside = [path for name in SAFETY_STAGES | SHARDED_STAGES for path in stage_list.files_of(name)]
     sessions = [[word for word in stage.command if word.endswith("_test.py")] for stage in plan_stages(Path("results"))]
     together = [(root / path).resolve() for path in chain(beside, *sessions)]
     assert [len(files) for files in sessions] == [5, 1]
     assert sorted(together) == sorted((root / "system_tests").rglob("*_test.py"))
 
 
-def test_the_default_leaves_second_variants_to_full() -> None:
-    chosen = {
-        full: {
-            word for item in all_stages(Path("results"), full) for word in item.stage().command if "_test.py" in word
-        }
-        for full in (False, True)
-    }
-    assert {word.partition("::")[0] for word in chosen[True] - chosen[False]} == set(LONG_TESTS)
-    for named in chosen[False] - chosen[True]:
-        file, _, test = named.partition("::")
-        assert f"def {test.partition('.')[2]}(self)" in (project_root() / file).read_text(), named
+@pytest.mark.parametrize("name", SHARDED_STAGES)
+def test_the_default_leaves_long_system_tests_to_full(name: str) -> None:
+    short, whole = (select(all_stages(Path(), full), [name], full)[0].command()[-1] for full in (False, True))
+    assert {test.partition("::")[0] for test in symbols_in(short)} < set(symbols_in(whole))
 
 
 @pytest.mark.variant

@@ -16,9 +16,18 @@ from harness.cli.app import app
 from harness.common.errors import Exit, RackspanError
 from harness.common.paths import project_root
 from harness.ducktape_support.session import run_suite
+from harness.ducktape_support.suites import symbols_in
 from harness.test_runner.changed_files import changed_files
 from harness.test_runner.shards import SHARDS, Shard, named_third
-from harness.test_runner.stage_list import ACKS_TESTS, RACK_TESTS, SAFETY, SELECTED, SHARDED, all_stages, files_of
+from harness.test_runner.stage_list import (
+    ACKS_TESTS,
+    RACK_TESTS,
+    SAFETY_STAGES,
+    SELECTED_TESTS,
+    all_stages,
+    files_of,
+    suite_of,
+)
 from harness.test_runner.stage_selection import safety_stages, shard_stages
 from harness.upstream_tests.patched_files import classes_for_patches
 
@@ -46,7 +55,7 @@ def test_consecutive_days_run_each_test_of_the_shards_in_one_third():
 
 def test_a_third_of_safety_keeps_all_selected_tests():
     commands = {stage.name: list(stage.command()) for stage in safety_stages(Path(), 2)}
-    assert commands.pop("selected system tests")[-len(SELECTED) :] == list(SELECTED)
+    assert commands.pop(SELECTED_TESTS)[-1] == "system_tests/suites/stages/selected.yml"
     assert [command[-2:] for command in commands.values()] == [["--subset=1", "--subsets=3"]] * 3
 
 
@@ -108,28 +117,23 @@ def test_bad_options_are_usage_errors(options):
 
 
 def test_safety_runs_the_tests_of_recovery_replication_and_failover():
-    assert listed("--safety") == set(SAFETY)
-    files = {project_root() / file for name in SAFETY for file in (*files_of(name), *SHARDED)}
-    for pattern in ("recovery/*_test.py", "replication/*_test.py", "failover/*_test.py", "upgrade/rolling_test.py"):
-        assert set((project_root() / "system_tests").glob(pattern)) <= files
+    assert listed("--safety") == set(SAFETY_STAGES)
+    files = [file for name in SAFETY_STAGES for file in files_of(name)]
+    assert {Path(file).parts[1] for file in files} == {"recovery", "replication", "failover", "upgrade"}
+    assert "system_tests/upgrade/rolling_test.py" in files
 
 
 def test_safety_runs_a_test_of_disks_of_two_sites_and_of_an_earlier_release():
-    named = [word for stage in all_stages(Path(), False) if stage.name in SAFETY for word in stage.command()]
-    assert set(SELECTED) <= set(named)
     for subject in ("/disks/", "/sites/", "/release_test.py"):
-        assert any(subject in word for word in named), subject
-    for file, kind, method in (re.split(r"::|(?<!_test)\.", test) for test in SELECTED):
-        assert re.search(rf"^class {kind}\(.*def {method}\(", (project_root() / file).read_text(), re.M | re.S), method
-    assert set(SHARDED) <= {*files_of(ACKS_TESTS), *files_of(RACK_TESTS)}
+        assert any(subject in test for test in symbols_in(suite_of(SELECTED_TESTS))), subject
 
 
 def test_every_stage_but_the_installations_has_a_turn_in_ci():
     in_shards = {stage.name for shard in ALL for stage in shard_stages(Path(), shard)}
     others = {stage.name for stage in all_stages(Path(), False) if not stage.default and stage.only_full != "all"}
-    assert others - in_shards - set(SAFETY) == {ACKS_TESTS, RACK_TESTS, "harness clusters"}
+    assert others - in_shards - set(SAFETY_STAGES) == {ACKS_TESTS, RACK_TESTS, "harness clusters"}
     commands = {stage.name: stage.command() for stage in shard_stages(Path(), Shard(3))}
-    assert {*files_of(ACKS_TESTS), *files_of(RACK_TESTS), "--subset=2"} <= set(commands["system tests"])
+    assert {suite_of(ACKS_TESTS), suite_of(RACK_TESTS), "--subset=2"} <= set(commands["system tests"])
     assert "--fresh" in commands["upstream tests"]
 
 
@@ -164,9 +168,9 @@ def test_a_subset_of_system_tests_has_every_nth(tmp_path, home):
 @pytest.mark.parametrize(
     ("file", "run", "not_run"),
     [
-        ("docs/design.md", {"harness"}, {"analysis", "lint", *SAFETY}),
-        ("spark_analysis/cli.py", {"analysis", "types"}, {"JUnit tests of the patches", *SAFETY}),
-        ("kafka-patch/patches/series", {"JUnit tests of the patches", *SAFETY}, {"analysis", "system tests"}),
+        ("docs/design.md", {"harness"}, {"analysis", "lint", *SAFETY_STAGES}),
+        ("spark_analysis/cli.py", {"analysis", "types"}, {"JUnit tests of the patches", *SAFETY_STAGES}),
+        ("kafka-patch/patches/series", {"JUnit tests of the patches", *SAFETY_STAGES}, {"analysis", "system tests"}),
         ("system_tests/acks/rack_lost_test.py", {"system tests"}, {"patch tool"}),
         ("requirements.lock", {"analysis", "patch tool"}, {"empty machine"}),
     ],

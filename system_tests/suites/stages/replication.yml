@@ -1,0 +1,3 @@
+# The stage "replication tests" of --safety.
+replication:
+  - ../../replication
