@@ -34,7 +34,7 @@ class FencedLeader(RackTest):
             topics = self.topics(kafka)
             topics.create(TRANSACTION_LOG, [[1, 2, 3]], cleanup_policy="compact", **TWO_RACKS)
             topics.create(TOPIC, [[1, 2, 3]], **TWO_RACKS)
-            producers = {c.key: running.enter_context(self.producer(kafka, c)) for c in clients}
+            producers = {c.key: running.enter_context(self.transactor(kafka, c)) for c in clients}
             commit(producers)
             expect_committed(self, kafka, TOPIC, len(producers))
 
@@ -48,7 +48,7 @@ class FencedLeader(RackTest):
             kafka.kafka.wait_healthy(SECONDS)
             expect_committed(self, kafka, TOPIC, 2 * len(producers))
 
-    def producer(self, kafka: KafkaRacks, client: Client) -> LoadProcess:
+    def transactor(self, kafka: KafkaRacks, client: Client) -> LoadProcess:
         """Starts the client's program, which waits for its first transaction."""
         command = ["transact" if word == "VERB" else word for word in client.command]
         options = ["--bootstrap", kafka.bootstrap, "--topic", TOPIC, "--producer", client.key]
