@@ -82,7 +82,7 @@ final class EarlyRemovalKnockout {
 
     /** The stall threshold of a follower, which its earlier stalls may have raised. */
     static long thresholdMs(HostedReplica leader, int follower) {
-        int stalls = (Integer) get(((Map<?, ?>) get(leader.broker.rounds().watch, "paces")).get(follower), "stalls");
+        int stalls = (Integer) get(leader.broker.rounds().watch.contacts().peer(follower).pace, "stalls");
         return WatchRounds.THRESHOLD_MS << Math.max(0, stalls - 1);
     }
 
