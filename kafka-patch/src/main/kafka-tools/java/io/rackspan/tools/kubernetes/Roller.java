@@ -71,9 +71,8 @@ public final class Roller {
     public static void main(String[] args)
             throws ArgumentParserException, GeneralSecurityException, IOException, InterruptedException {
         Files.deleteIfExists(READY_FILE);
-        Roller roller = new Roller(
-            new KubernetesApi(variable("KUBERNETES_SERVICE_HOST"), variable("KUBERNETES_SERVICE_PORT")),
-            new KafkaQueries(List.of(args)), variable("RACKSPAN_REVISION"), Time.SYSTEM);
+        Roller roller = new Roller(PodEnvironment.kubernetes(), new KafkaQueries(List.of(args)),
+            PodEnvironment.variable("RACKSPAN_REVISION"), Time.SYSTEM);
         String reported = "";
         while (true) {
             String status = roller.step();
@@ -88,15 +87,6 @@ public final class Roller {
             }
             Thread.sleep(INTERVAL_MS);
         }
-    }
-
-    private static String variable(String name) {
-        String value = System.getenv(name);
-        if (value == null || value.isEmpty()) {
-            System.err.println(name + " is not set. Run the roller in the pod that the Helm chart defines.");
-            System.exit(2);
-        }
-        return value;
     }
 
     /** Does the next thing that is safe, if any. Returns what it did or what it waits for. */
