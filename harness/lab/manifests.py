@@ -23,10 +23,12 @@ _POLICY = """# Create the policy before you apply this file:
 def manifests(helm: Path) -> dict[Path, str]:
     """The text of each generated file. Raises RackspanError."""
     policy = yaml.safe_load((CONFIG / "autopilot" / "policy.yaml").read_text(encoding="utf-8"))
-    with_autopilot = render(helm, values=yaml.safe_dump({"autopilot": {"enabled": True, "policy": policy}}))
+    with_autopilot = render(
+        helm, "--no-hooks", values=yaml.safe_dump({"autopilot": {"enabled": True, "policy": policy}})
+    )
     [autopilot] = [text for source, text in _documents(with_autopilot) if source == "autopilot" and "replicas:" in text]
     files = {CONFIG / "autopilot" / "kubernetes.yaml": [_POLICY + autopilot]}
-    for source, text in _documents(render(helm)):
+    for source, text in _documents(render(helm, "--no-hooks")):
         if source == "brokers":
             source += yaml.safe_load(text)["metadata"]["name"].removeprefix("kafka")
         files.setdefault(CONFIG / "kubernetes" / f"{source}.yaml", []).append(text)

@@ -22,6 +22,7 @@ BROKERS = {100: "kafka-a-100", 200: "kafka-b-200", 300: "kafka-c-300"}
 CONTROLLERS = {number: f"kafka-controller-{number}" for number in range(3)}
 WAIT = ("--wait", f"--timeout={SLOW}s")  # options of Helm
 ZONES = [zone | {"brokers": 1} for zone in yaml.safe_load((CHART / "values.yaml").read_text())["zones"]]
+LITTLE_CPU: Object = {"resources": {"requests": {"cpu": "100m"}}}  # values for nodes that fit beside another cluster
 _BOOTSTRAP = ("--bootstrap-server", "kafka:9092")
 
 
@@ -132,6 +133,11 @@ class Cluster:
         selector = "--selector=app.kubernetes.io/component=broker"
         self.lab.kubectl("scale", "statefulset", selector, "--replicas=0")
         wait_for("the brokers to stop", lambda: not self.pods().keys() & BROKERS.values(), SLOW, every=3)
+
+    def discard(self) -> None:
+        """Removes the release and kills its pods."""
+        self.lab.helm("uninstall", "kafka")
+        self.lab.kubectl("delete", "pods", "--all", "--grace-period=1")
 
     def save_logs(self, folder: Path) -> None:
         """Writes the events of the namespace and the output of its pods, as far as Kubernetes still has them."""

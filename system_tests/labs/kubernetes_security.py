@@ -16,7 +16,7 @@ from system_tests.labs.kubernetes_phases import expect_voters
 from system_tests.labs.stage import SLOW, expect
 
 _ADMIN_FILE = "/etc/kafka/client/client.properties"
-_ADMIN = ("--command-config", _ADMIN_FILE)
+ADMIN = ("--command-config", _ADMIN_FILE)
 _JAAS = """
 KafkaServer {{
   org.apache.kafka.common.security.plain.PlainLoginModule required
@@ -40,7 +40,7 @@ _READ = ("kafka-console-consumer.sh", "--topic=orders", "--partition=0", "--offs
 def secure(cluster: Cluster, out: Path, progress: Progress) -> None:
     """The cluster id and the records survive, only known users get in, and the roller and the autopilot work."""
     password, cluster_id = secrets.token_hex(12), cluster.cluster_id()
-    values = _create_secrets(cluster, password)
+    values = create_secrets(cluster, password)
     cluster.tool("kafka-topics.sh", "--create", "--if-not-exists", "--topic=orders")
     cluster.tool("kafka-console-producer.sh", "--topic=orders", stdin="before\n")
     expect_failure("Keep the values of tls and sasl", lambda: cluster.helm("upgrade", values=values))
@@ -54,12 +54,12 @@ def secure(cluster: Cluster, out: Path, progress: Progress) -> None:
         _check_users(cluster)
     with progress.step("volume of a secured controller replaced"):
         cluster.replace_volume(CONTROLLERS[0])
-        expect_voters(cluster, *_ADMIN)
+        expect_voters(cluster, *ADMIN)
     with progress.step("helm upgrade of the brokers, with the autopilot"):
         _check_upgrade(cluster, values)
 
 
-def _create_secrets(cluster: Cluster, password: str) -> dict[str, Any]:
+def create_secrets(cluster: Cluster, password: str, *more_names: str) -> dict[str, Any]:
     """Creates the Secrets as the documentation describes them, and returns the values that name them."""
     lab, namespace = cluster.lab, cluster.lab.namespace
     names = (
@@ -68,6 +68,7 @@ def _create_secrets(cluster: Cluster, password: str) -> dict[str, Any]:
         "kafka-brokers",
         "kafka",
         f"kafka.{namespace}.svc",
+        *more_names,
     )
     lab.box.run("sh", "-ec", _CERTIFICATES, "sh", ",".join(f"DNS:{name}" for name in names))
     lab.kubectl("delete", "secret", "kafka-tls", "kafka-sasl", "--ignore-not-found")
@@ -80,10 +81,8 @@ def _create_secrets(cluster: Cluster, password: str) -> dict[str, Any]:
 
 def _check_users(cluster: Cluster) -> None:
     user = ("--entity-type=users", "--entity-name=alice", "--add-config=SCRAM-SHA-512=[password=right]")
-    cluster.tool("kafka-configs.sh", *_ADMIN, "--alter", *user)
-    cluster.tool(
-        "kafka-acls.sh", *_ADMIN, "--add", "--allow-principal=User:alice", "--operation=Read", "--topic=orders"
-    )
+    cluster.tool("kafka-configs.sh", *ADMIN, "--alter", *user)
+    cluster.tool("kafka-acls.sh", *ADMIN, "--add", "--allow-principal=User:alice", "--operation=Read", "--topic=orders")
 
     def as_alice(password: str, *arguments: str) -> str:
         login = (
@@ -102,13 +101,13 @@ def _check_users(cluster: Cluster) -> None:
 def _check_upgrade(cluster: Cluster, values: dict[str, Any]) -> None:
     before = cluster.uids()
     policy = yaml.safe_load((CONFIG / "autopilot" / "policy.yaml").read_text())
-    cluster.tool("kafka-topics.sh", *_ADMIN, "--alter", "--topic=orders", "--partitions=3")
+    cluster.tool("kafka-topics.sh", *ADMIN, "--alter", "--topic=orders", "--partitions=3")
     more = {"brokers": {"heap": "768m"}, "autopilot": {"enabled": True, "policy": policy}}
     cluster.helm("upgrade", values=values | more)
     replaced = {name for name, uid in cluster.uids().items() if uid != before[name]}
     expect(replaced == set(BROKERS.values()) and not cluster.unready(), "new and ready brokers", replaced)
 
     def led_in_zone_a() -> bool:
-        return cluster.tool("kafka-topics.sh", *_ADMIN, "--describe", "--topic=orders").count("Leader: 100") == 3
+        return cluster.tool("kafka-topics.sh", *ADMIN, "--describe", "--topic=orders").count("Leader: 100") == 3
 
     wait_for("the autopilot to move the leaders to zone-a", led_in_zone_a, SLOW, every=15)

@@ -19,19 +19,25 @@ from harness.distribution.locate import find
 from harness.lab.helm import install_helm
 from harness.lab.kubernetes import KubernetesLab
 from harness.lab.sandbox import Sandbox
+from system_tests.labs import kubernetes_guards as guards
 from system_tests.labs import kubernetes_phases as phases
 from system_tests.labs.kubernetes_cluster import Cluster
+from system_tests.labs.kubernetes_external import serve_outside
 from system_tests.labs.kubernetes_lab import FOLDER
 from system_tests.labs.kubernetes_security import secure
 from system_tests.labs.stage import LabUnavailable, run_child, run_stage
 from system_tests.lib.releases import THIRD, has_release, release
 
-_CHART_TESTS = [f"harness/tests/distribution/test_chart{part}.py" for part in ("", "_options", "_nodes")]
+_CHART_TESTS = [f"harness/tests/distribution/test_chart{part}.py" for part in ("", "_options", "_guards", "_nodes")]
 # The namespace and the function of each phase. A phase needs the first one of its namespace.
 PHASES: dict[str, tuple[str, Callable[[Cluster, Path, Progress], None]]] = {
     "release": ("manifests", phases.install_release),
     "upgrade": ("manifests", phases.upgrade),
     "adopt": ("manifests", phases.adopt),
+    "grow": ("guards", guards.grow),
+    "broken": ("guards", guards.break_upgrade),
+    "removal": ("guards", guards.remove_broker),
+    "external": ("external", serve_outside),
     "install": ("chart", phases.install),
     "drain": ("chart", phases.drain),
     "zone": ("chart", phases.lose_zone),

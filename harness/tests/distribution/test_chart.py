@@ -90,7 +90,7 @@ def test_values_of_4_3_1_4_give_the_same_nodes(helm: Path, values: dict[str, Any
     before = rendered(helm, values, former)
     for chart in (CHART, reused):
         after = rendered(helm, values, chart)
-        assert after.keys() == before.keys()
+        assert {name for name in after if "removal-check" not in name} == before.keys()
         for name, found in before.items():
             if found["kind"] == "StatefulSet":
                 assert after[name]["spec"] == found["spec"]

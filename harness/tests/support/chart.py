@@ -36,7 +36,7 @@ def variables_of(objects: dict[str, Any], name: str, index: str = "") -> dict[st
     spec = objects[f"StatefulSet/{name}"]["spec"]
     index = index or str(spec.get("ordinals", {}).get("start", 0))
     fields = {"metadata.name": f"{name}-{index}", "metadata.labels['apps.kubernetes.io/pod-index']": index}
-    fields["metadata.namespace"] = "prod"
+    fields |= {"metadata.namespace": "prod", "status.hostIP": "192.0.2.1"}
     fields["metadata.labels['topology.kubernetes.io/zone']"] = ""  # as before Kubernetes 1.35
     variables = dict(objects["ConfigMap/kafka-node"]["data"])
     for entry in spec["template"]["spec"]["containers"][0]["env"]:

@@ -37,18 +37,20 @@ class LocalPods:
             self._ports[name, in_pod] = self._free.pop()
         return self._ports[name, in_pod]
 
-    def start(self, objects: dict[str, Any], name: str, user: int | None = None) -> None:
+    def start(self, objects: dict[str, Any], name: str, user: int | None = None, secrets: Path | None = None) -> None:
         """Starts a node. A `user` has only the group 0, which may write the volumes, as on OpenShift."""
         root = self.folder / name
         for mount in pod(objects, f"StatefulSet/{name}")["spec"]["containers"][0]["volumeMounts"]:
             volume = root / mount["mountPath"].lstrip("/")
             volume.mkdir(parents=True)
             volume.chmod(0o775)
-        variables = {key: re.sub("/(?=var/lib/kafka)", f"{root}/", v) for key, v in variables_of(objects, name).items()}
-        for key in ("KAFKA_LISTENERS", "KAFKA_ADVERTISED_LISTENERS"):
-            variables[key] = re.sub(
-                r"://[^,]*:(\d+)", lambda found: f"://localhost:{self.port(name, int(found[1]))}", variables[key]
-            )
+        if secrets:
+            shutil.copytree(secrets, root / "etc/kafka/secrets", dirs_exist_ok=True)
+        in_pod = variables_of(objects, name)
+        variables = {key: re.sub("/(?=(var/lib|etc)/kafka)", f"{root}/", value) for key, value in in_pod.items()}
+        listeners = re.findall(r"(\w+)://:(\d+)", variables["KAFKA_LISTENERS"])
+        local = ",".join(f"{listener}://localhost:{self.port(name, int(port))}" for listener, port in listeners)
+        variables |= {"KAFKA_LISTENERS": local, "KAFKA_ADVERTISED_LISTENERS": local}
         variables |= {key: os.environ[key] for key in ("PATH", "JAVA_HOME") if key in os.environ}
         variables |= {
             "RACKSPAN_CONTROLLERS": f"0@localhost:{self.port(CONTROLLER, 9093)}",

@@ -5,7 +5,7 @@ kind: StatefulSet
 metadata:
   name: kafka-c
   labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}
-  annotations: {rackspan.io/revision: "a630fbfeb7e6"}
+  annotations: {rackspan.io/revision: "a36f69b69a6d"}
 spec:
   serviceName: kafka-brokers
   replicas: 2

@@ -15,6 +15,7 @@ zones:
   - {name: c, zone: zone-c, firstId: 300, brokers: 2}
 # Set this for an upgrade that removes brokers or a zone, after you have moved their replicas.
 allowBrokerRemoval: false
+removalCheck: {enabled: true}  # a hook that rejects an upgrade or rollback that removes a broker with replicas
 
 # The two minimums become cluster defaults at the first start. Later, change them with kafka-configs.sh and also here.
 minInsyncRacks: 2
@@ -75,6 +76,19 @@ tls:
 sasl:
   secretName: ""  # a Secret with jaas.conf
   superUsers: [admin]
+
+# A listener for clients outside Kubernetes, with the TLS and SASL above and a Service for each broker.
+external:
+  enabled: false
+  type: NodePort  # or LoadBalancer
+  host: ""  # the name that each broker advertises, with {id}, {zone} or {hostIP}, such as kafka-{id}.example.com
+  port: 9094  # of the Services
+  nodePort: ""  # of each broker; "30{id}" for the type NodePort by default, which gives broker 100 the port 30100
+  bootstrapNodePort: 0  # of the Service kafka-external; Kubernetes chooses it by default
+  annotations: {}  # of each broker's Service, with {id} or {zone}
+  bootstrapAnnotations: {}
+  serviceSpec: {}  # more fields of all these Services, such as loadBalancerSourceRanges
+  allowUnauthenticated: false
 
 monitoring:
   enabled: true  # the JMX exporter

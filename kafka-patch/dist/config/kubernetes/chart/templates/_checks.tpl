@@ -7,6 +7,7 @@
 {{- include "rackspan.checkMinimums" .Values }}
 {{- include "rackspan.checkSettings" . }}
 {{- include "rackspan.checkAutopilot" .Values }}
+{{- if (.Values.external).enabled }}{{ include "rackspan.checkExternal" . }}{{ end }}
 {{- range $name := list "brokers" "controllers" }}
   {{- $own := get $.Values $name }}
   {{- $limit := ($own.resources.limits).memory | default 0 }}
@@ -48,6 +49,7 @@
 {{- define "rackspan.checkAdditions" -}}
 {{- $variables := print (include "rackspan.settings" .root) (include "rackspan.listenerSettings" .root) (include "rackspan.ownSettings" .root) | fromYaml | keys }}
 {{- $variables = concat $variables (splitList " " "CLUSTER_ID POD_NAME POD_NAMESPACE KAFKA_NODE_ID KAFKA_PROCESS_ROLES KAFKA_BROKER_RACK KAFKA_LISTENERS KAFKA_ADVERTISED_LISTENERS KAFKA_HEAP_OPTS") }}
+{{- if (.root.Values.external).enabled }}{{ $variables = append $variables "HOST_IP" }}{{ end }}
 {{- $volumes := print (include "rackspan.claims" .own) " temporary logs logging client tls sasl" | splitList " " }}
 {{- range list .root.Values .own }}
   {{- range $name, $_ := .podLabels }}

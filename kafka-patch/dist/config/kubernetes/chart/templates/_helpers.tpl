@@ -113,16 +113,27 @@ securityContext: {{ include "rackspan.security" (list .Values "securityContext")
 {{- end }}
 {{- end }}
 
-{{- /* Takes the names of the Secrets `tls` and `sasl`. */}}
+{{- /* Takes the names of the Secrets `tls` and `sasl`, and whether they are `optional`. */}}
 {{- define "rackspan.secretVolumes" -}}
+{{- $optional := ternary ", optional: true" "" (eq .optional true) }}
 {{- if .tls }}
-        - {name: client, configMap: {name: kafka-client}}
+        - {name: client, configMap: {name: kafka-client{{ $optional }}}}
         - name: tls
-          secret: {secretName: {{ quote .tls }}, defaultMode: 288, items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}, {key: ca.crt, path: ca.crt}]}
+          secret: {secretName: {{ quote .tls }}{{ $optional }}, defaultMode: 288, items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}, {key: ca.crt, path: ca.crt}]}
 {{- end }}
 {{- if .sasl }}
         - name: sasl
-          secret: {secretName: {{ quote .sasl }}, defaultMode: 288, items: [{key: jaas.conf, path: jaas.conf}]}
+          secret: {secretName: {{ quote .sasl }}{{ $optional }}, defaultMode: 288, items: [{key: jaas.conf, path: jaas.conf}]}
+{{- end }}
+{{- end }}
+
+{{- /* The variables of the roller and of the removal check. */}}
+{{- define "rackspan.toolVariables" }}
+            - {name: LOG_DIR, value: /tmp}
+            - {name: KAFKA_HEAP_OPTS, value: "-XX:MaxRAMPercentage=60"}
+            - {name: KAFKA_JVM_PERFORMANCE_OPTS, value: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Dsun.net.inetaddr.ttl=5"}
+{{- if .Values.sasl.secretName }}
+            - {name: KAFKA_OPTS, value: {{ include "rackspan.jaas" . | quote }}}
 {{- end }}
 {{- end }}
 

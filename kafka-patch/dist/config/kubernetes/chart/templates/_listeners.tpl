@@ -12,6 +12,12 @@ again when its container restarts.
 KAFKA_INTER_BROKER_LISTENER_NAME: REPLICATION
 {{- end }}
 {{- end }}
+{{- if (.Values.external).enabled }}
+{{- $names = append $names "EXTERNAL" }}
+{{- if and .Values.sasl.secretName (not (hasKey .Values.settings "listener.name.external.sasl.enabled.mechanisms")) }}
+KAFKA_LISTENER_NAME_EXTERNAL_SASL_ENABLED_MECHANISMS: PLAIN,SCRAM-SHA-512
+{{- end }}
+{{- end }}
 {{- if $names }}
 KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: {{ include "rackspan.protocolMap" . }}{{ range $names }},{{ . }}:{{ include "rackspan.protocol" $ }}{{ end }}
 {{- end }}
@@ -22,17 +28,23 @@ KAFKA_LISTENER_NAME_{{ . }}_SSL_CLIENT_AUTH: {{ ternary "required" "none" $.Valu
 {{- end }}
 {{- end }}
 
+{{- /* Takes `root` and the `zone`. */}}
 {{- define "rackspan.listenerVariables" -}}
 {{- $host := "$(POD_NAME).kafka-brokers.$(POD_NAMESPACE).svc" }}
-{{- $bound := printf "%s://:9092" (include "rackspan.listener" .) }}
-{{- $advertised := printf "%s://%s:9092" (include "rackspan.listener" .) $host }}
-{{- if (.Values.replicationListener).enabled }}
+{{- $bound := printf "%s://:9092" (include "rackspan.listener" .root) }}
+{{- $advertised := printf "%s://%s:9092" (include "rackspan.listener" .root) $host }}
+{{- if (.root.Values.replicationListener).enabled }}
   {{- $bound = print $bound ",REPLICATION://:9091" }}
   {{- $advertised = printf "%s,REPLICATION://%s:9091" $advertised $host }}
 {{- end }}
+{{- if (.root.Values.external).enabled }}
+  {{- $bound = print $bound ",EXTERNAL://:9094" }}
+  {{- $advertised = print $advertised ",EXTERNAL://" (include "rackspan.externalAddress" .) }}
+            - {name: HOST_IP, valueFrom: {fieldRef: {fieldPath: status.hostIP}}}
+{{- end }}
             - {name: KAFKA_LISTENERS, value: {{ quote $bound }}}
             - {name: KAFKA_ADVERTISED_LISTENERS, value: {{ quote $advertised }}}
-{{- range $name, $value := include "rackspan.listenerSettings" . | fromYaml }}
+{{- range $name, $value := include "rackspan.listenerSettings" .root | fromYaml }}
             - {name: {{ $name }}, value: {{ quote $value }}}
 {{- end }}
 {{- end }}
@@ -40,6 +52,7 @@ KAFKA_LISTENER_NAME_{{ . }}_SSL_CLIENT_AUTH: {{ ternary "required" "none" $.Valu
 {{- define "rackspan.brokerPorts" -}}
 {name: kafka, containerPort: 9092}
 {{- if (.Values.replicationListener).enabled }}, {name: replication, containerPort: 9091}{{ end }}
+{{- if (.Values.external).enabled }}, {name: external, containerPort: 9094}{{ end }}
 {{- if .Values.monitoring.enabled }}, {name: metrics, containerPort: 7071}{{ end }}
 {{- end }}
 

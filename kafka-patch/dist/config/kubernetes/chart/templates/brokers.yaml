@@ -41,6 +41,6 @@ spec:
             - {name: KAFKA_NODE_ID, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
             - {name: KAFKA_PROCESS_ROLES, value: broker}
             - {name: KAFKA_BROKER_RACK, value: {{ quote .zone }}}
-{{- include "rackspan.listenerVariables" $ }}
+{{- include "rackspan.listenerVariables" (dict "root" $ "zone" .zone) }}
 {{- include "rackspan.node" $node }}
 {{- end }}

@@ -22,12 +22,7 @@ spec:
           args: [kafka-run-class.sh, io.rackspan.tools.kubernetes.Roller, {{ range .Values.roller.acceptTopics }}"--accept-topic={{ . }}", {{ end }}{{ include "rackspan.connect" . }}]
           env:
             - {name: RACKSPAN_REVISION, value: {{ include "rackspan.revision" . }}}
-            - {name: LOG_DIR, value: /tmp}
-            - {name: KAFKA_HEAP_OPTS, value: "-XX:MaxRAMPercentage=60"}
-            - {name: KAFKA_JVM_PERFORMANCE_OPTS, value: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Dsun.net.inetaddr.ttl=5"}
-{{- if .Values.sasl.secretName }}
-            - {name: KAFKA_OPTS, value: {{ include "rackspan.jaas" . | quote }}}
-{{- end }}
+            {{- include "rackspan.toolVariables" . }}
           resources: {{ toJson .Values.roller.resources }}
           {{ include "rackspan.containerSecurity" . }}
           readinessProbe: {exec: {command: [test, -e, /tmp/up-to-date]}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 1}
