@@ -78,6 +78,7 @@ def remove_broker(cluster: Cluster, out: Path, progress: Progress) -> None:
         expect(read.split()[-1:] == ["before"], "the record of the removed broker", read)
     with progress.step("a cluster that is down rolled back"):
         _hold(cluster, _C)
+        holds = [_hold_file(cluster, pod) for pod in BROKERS.values()]
         cluster.helm("upgrade", values=_values(zones=3), wait=False)
         for pod in (_A, _B):
             _restart_slowly(cluster, pod)
@@ -86,6 +87,8 @@ def remove_broker(cluster: Cluster, out: Path, progress: Progress) -> None:
         sets = [found["metadata"]["name"] for found in cluster.lab.get("statefulsets")["items"]]
         expect("kafka-c" not in sets, "the rollback to remove kafka-c", sets)
         expect("No broker is ready" in _hook_log(cluster), "a warning of the hook", _hook_log(cluster))
+    for file in holds:  # A held process 1 ignores SIGTERM, so its pod would outlast the grace period of minutes.
+        file.unlink()
     cluster.discard()
 
 
