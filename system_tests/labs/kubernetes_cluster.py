@@ -135,9 +135,9 @@ class Cluster:
         wait_for("the brokers to stop", lambda: not self.pods().keys() & BROKERS.values(), SLOW, every=3)
 
     def discard(self) -> None:
-        """Removes the release and kills its pods."""
-        self.lab.helm("uninstall", "kafka")
-        self.lab.kubectl("delete", "pods", "--all", "--grace-period=1")
+        """Removes the release and kills its pods. The first deletion of a pod decides its grace period."""
+        self.lab.helm("uninstall", "kafka", "--cascade=orphan")
+        self.lab.kubectl("delete", "replicasets,pods", "--all", "--grace-period=1")
 
     def save_logs(self, folder: Path) -> None:
         """Writes the events of the namespace and the output of its pods, as far as Kubernetes still has them."""
