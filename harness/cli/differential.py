@@ -54,15 +54,15 @@ def run_differential(
 ) -> None:
     """Runs the campaign, and exits with its code."""
     # here: every command would wait for these imports
-    from harness.differential.campaign import build_of, run_campaign, spec_of
+    from harness.differential.campaign import build_of, run_campaign, settings_of, spec_of
     from harness.differential.draws import draw_of
-    from harness.differential.results import OK, SIGNATURES, Control
+    from harness.differential.results import SIGNATURES, Control
     from harness.soak.checker_process import LOG_SIGNATURE
 
     require_own(place, SIGNATURES | LOG_SIGNATURE)
     report.check_folder(place, "check")
     candidate, baseline = spec_of("soak-candidate", distribution, level), spec_of("soak-baseline", against)
-    stored = Control.read(control, build_of(baseline)) if control else None
+    stored = Control.read(control, build_of(baseline), settings_of(baseline)) if control else None
     progress = ConsoleProgress()
     install([JAVA, NETWORKS], progress)
     acquire_network_rights()
@@ -71,7 +71,7 @@ def run_differential(
     done = run_campaign(report.runs_folder(), place, candidate, baseline, draws, progress, stored)
     out.print(f"{done.summary()}\n{place / 'differential.md'}", markup=False, soft_wrap=True)
     if code := done.exit_code:
-        again = ",".join(str(outcome.draw.number) for outcome in done.outcomes if outcome.verdict != OK)
+        again = ",".join(str(outcome.draw.number) for outcome in done.outcomes if not outcome.passes)
         options = f"--seed {seed} --draws {again}" + f" --control {shlex.quote(str(place))}" * bool(done.control.noise)
         err.print(f"to repeat the draws that did not pass, use {options}", markup=False, soft_wrap=True)
         raise typer.Exit(code)

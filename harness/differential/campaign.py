@@ -11,15 +11,16 @@ from harness.common.errors import RackspanError
 from harness.common.own_files import require_own
 from harness.common.progress import Progress
 from harness.differential.draws import WARM_UP, Draw
+from harness.differential.limits import PUBLISHED, Limit
 from harness.differential.margins import compare, controlled
 from harness.differential.measures import measure
-from harness.differential.results import OK, SIGNATURES, Attempt, Campaign, Control, Outcome, Played
+from harness.differential.results import SIGNATURES, Attempt, Campaign, Control, Outcome, Played
 from harness.differential.sides import Side, play_on_all, running_side
 from harness.differential.workload import USER
 from harness.distribution.locate import find
 from harness.soak.checker_process import CheckerProcess
 from harness.spec.cluster_spec import ClusterSpec, parse
-from harness.spec.rackspan_level import at_level
+from harness.spec.rackspan_level import FEATURE, at_level
 
 _BROKER = {
     MIN_REPLICAS: 2,
@@ -29,6 +30,9 @@ _BROKER = {
     "listener.name.secure.num.network.threads": 1,
     "log.cleaner.backoff.ms": 2000,
     "log.segment.delete.delay.ms": 5000,
+    # Level 3 leaves these two to the kernel. Both sides set them, because the first also applies to consumers.
+    "socket.send.buffer.bytes": -1,
+    "replica.socket.receive.buffer.bytes": -1,
 }
 # Leader balancing would come at a different time on each side.
 _SETTINGS = {"auto.leader.rebalance.enable": False}
@@ -53,6 +57,17 @@ def spec_of(name: str, distribution: str, level: int | None = None) -> ClusterSp
     )
 
 
+def settings_of(spec: ClusterSpec) -> dict[str, str]:
+    """The settings of a side's brokers. A control is valid only for those with which it was played."""
+    return spec.settings | spec.broker
+
+
+def limits_of(candidate: ClusterSpec, baseline: ClusterSpec) -> Sequence[Limit]:
+    """The published limits are costs of level 3 compared with stock Kafka, and allow nothing in another comparison."""
+    is_level_3 = MIN_RACKS in candidate.broker and candidate.features.get(FEATURE, 3) == 3
+    return PUBLISHED if is_level_3 and MIN_RACKS not in baseline.broker else ()
+
+
 def run_campaign(
     runs: Path,
     out: Path,
@@ -67,9 +82,11 @@ def run_campaign(
     Raises RackspanError.
     """
     require_own(out, SIGNATURES)
-    campaign = Campaign(draws[0].seed, build_of(candidate), build_of(baseline), len(draws), [], control or Control())
+    builds = build_of(candidate), build_of(baseline)
+    campaign = Campaign(draws[0].seed, *builds, len(draws), [], control or Control(), settings_of(baseline))
     # Each draw reads the whole metadata log, which many partitions make long.
     ordered = sorted(draws, key=lambda draw: max(draw.partitions, 12))
+    limits = limits_of(candidate, baseline)
     with CheckerProcess(out) as checker:
         campaign.write(out)
         twin = baseline.model_copy(update={"name": f"{baseline.name}-2"})
@@ -85,7 +102,7 @@ def run_campaign(
                     pair.close()
         with closing(_Pair((candidate, baseline), runs, checker, progress)) as pair:
             for draw in ordered:
-                _decide(campaign, pair, draw, out)
+                _decide(campaign, pair, Outcome(draw, [], campaign.control.noise, limits), out)
                 for line in (*campaign.outcomes[-1].details(), campaign.outcomes[-1].verdict):
                     progress.note(f"draw {draw.number}: {line}")
     return campaign
@@ -131,15 +148,15 @@ class _Pair:
         self._clusters.close()
 
 
-def _decide(campaign: Campaign, pair: _Pair, draw: Draw, out: Path) -> None:
-    outcome = Outcome(draw, [], campaign.control.noise)
+def _decide(campaign: Campaign, pair: _Pair, outcome: Outcome, out: Path) -> None:
+    draw = outcome.draw
     campaign.outcomes.append(outcome)
     while not outcome.attempts or outcome.needs_repeat:
         label = f"{'repeat of ' * len(outcome.attempts)}draw {draw.number}"
         attempt = pair.play(draw, f"{label} ({len(campaign.outcomes)} of {campaign.planned})")
         outcome.attempts.append(attempt)
         campaign.write(out)
-        if outcome.verdict != OK:
+        if not outcome.passes:
             pair.keep_logs()
         # Brokers adapt to what they have seen, so a repeat on the same ones would hide what they did the first time.
         if outcome.needs_repeat or not attempt.is_complete:

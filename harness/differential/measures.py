@@ -82,12 +82,13 @@ def speed(acks: Sequence[Row], quiet_polls: Sequence[Row], draw: Draw, begin: in
     during = [ack for ack in acks if ack["result"] == "OK" and ack["done_ns"] > begin and ack["sent_ns"] < end]
     main, small, quiet = ([ack for ack in during if ack["producer"] == name] for name in (MAIN, SMALL, QUIET))
     read_ns = {poll["seq"]: poll["read_ns"] for poll in quiet_polls}
-    delays = [max(0, read_ns[ack["seq"]] - ack["done_ns"]) / 1e9 for ack in quiet if ack["seq"] in read_ns]
+    # From the send, because an earlier acknowledgement does not delay a reader.
+    delays = [(read_ns[ack["seq"]] - ack["sent_ns"]) / 1e9 for ack in quiet if ack["seq"] in read_ns]
     figures = {
         "small producer median s": _median(_waits(small)),
         "quiet topic median s": _median(_waits(quiet)),
         "longest wait s": max(_waits(small + quiet), default=0),
-        # A median would jump between the reads from a leader, which have no delay, and those from a follower.
+        # A median would jump between the reads from a leader and the later ones from a follower.
         "read delay s": float(trim_mean(delays or [0], 0.25)),
     }
     # A record is due before it is sent if it has to wait for the previous commit.

@@ -11,13 +11,15 @@ from types import SimpleNamespace
 
 import pytest
 
+from harness.cli.differential import run_differential
 from harness.common.errors import Exit, RackspanError
 from harness.common.own_files import require_own
 from harness.common.progress import Progress
 from harness.differential import campaign
 from harness.differential.draws import WARM_UP, Draw
+from harness.differential.limits import Limit
 from harness.differential.margins import CONTROL_DRAWS, LIGHTER, compare
-from harness.differential.results import OK, SIGNATURES, UNKNOWN, WORSE, Attempt, Campaign, Control, Played
+from harness.differential.results import LIMITED, OK, SIGNATURES, UNKNOWN, WORSE, Attempt, Campaign, Control, Played
 from harness.spec.cluster_spec import ClusterSpec, parse
 
 LATENCY = "main producer median s"
@@ -68,6 +70,34 @@ def test_a_stored_control_is_read_only_for_the_same_baseline(tmp_path: Path) -> 
     with pytest.raises(RackspanError) as raised:
         Control.read(tmp_path, "another")
     assert "theirs" in raised.value.observed
+
+
+def test_a_stored_control_is_read_only_for_the_same_settings(tmp_path: Path) -> None:
+    control, settings = control_of(LATENCY, 0.09, 0.12), {"socket.send.buffer.bytes": "-1"}
+    Campaign(1, "ours", "theirs", 1, [], control, settings).write(tmp_path)
+    assert Control.read(tmp_path, "theirs", settings) == control
+    with pytest.raises(RackspanError) as raised:
+        Control.read(tmp_path, "theirs", {"socket.send.buffer.bytes": "102400"})
+    assert "socket.send.buffer.bytes was -1, and is now 102400" in raised.value.observed
+
+
+def test_a_file_without_settings_opens_but_sets_no_margins_of_a_new_campaign(tmp_path: Path) -> None:
+    baseline, control = campaign.spec_of("theirs", "stock"), control_of(LATENCY, 0.09, 0.12)
+    Campaign(1, "ours", campaign.build_of(baseline), 1, [], control).write(tmp_path)
+    stored = json.loads((file := tmp_path / "differential.json").read_text())
+    del stored["settings"]
+    file.write_text(json.dumps(stored))
+
+    assert Control.read(tmp_path, campaign.build_of(baseline)) == control
+    with pytest.raises(RackspanError) as raised:
+        run_differential("rackspan", "stock", None, 1, [1], tmp_path, tmp_path)
+    assert raised.value.code == Exit.USAGE and "Kafka's socket buffers" in raised.value.observed
+
+
+def test_both_sides_leave_the_buffers_of_replication_to_the_kernel() -> None:
+    ours, theirs = (campaign.settings_of(campaign.spec_of("side", name)) for name in ("rackspan", "stock"))
+    assert ours == theirs | {"min.insync.racks": "2"}
+    assert theirs["socket.send.buffer.bytes"] == theirs["replica.socket.receive.buffer.bytes"] == "-1"
 
 
 @pytest.mark.parametrize(
@@ -148,6 +178,17 @@ def test_the_logs_of_a_failed_warm_up_are_kept_in_its_own_run_folder(tmp_path, c
         (tmp_path / run).mkdir()
     campaign.run_campaign(tmp_path, tmp_path, OURS, THEIRS, [PLAIN], Progress())
     assert clusters.kept_logs == [str(tmp_path / "3-draw-0-ours/logs/a1")]
+
+
+def test_a_campaign_applies_the_limits_and_stores_the_settings(tmp_path, clusters, monkeypatch):
+    monkeypatch.setattr(campaign, "PUBLISHED", [Limit({"number": 2}, LATENCY, 1.5)])
+    ours, theirs = campaign.spec_of("ours", "rackspan"), campaign.spec_of("theirs", "stock")
+    control = control_of(LATENCY, 0.1, 0.1)
+    done = campaign.run_campaign(tmp_path, tmp_path, ours, theirs, DRAWS[:2], Progress(), control)
+
+    assert ([outcome.verdict for outcome in done.outcomes], done.exit_code) == ([OK, LIMITED], Exit.OK)
+    assert clusters.started == ["ours", "theirs"], "nothing is repeated"
+    assert Control.read(tmp_path, "theirs", campaign.settings_of(theirs)) == control
 
 
 @pytest.mark.parametrize("stored", [None, control_of(LATENCY, 0.1, 0.1)], ids=["played", "stored"])

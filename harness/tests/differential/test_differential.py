@@ -98,11 +98,11 @@ def test_a_record_that_waits_past_the_load_adds_latency_but_no_throughput() -> N
     times = [("main", 1, 2), ("main", 11, 12), ("main", 12, 25), ("small", 9, 30), ("quiet", 11, 12)]
     acks = [{"producer": p, "seq": 0, "result": "OK", "sent_ns": a * S, "done_ns": b * S} for p, a, b in times]
     figures = measures.speed(acks, [{"seq": 0, "read_ns": 15 * S}], replace(PLAIN, load="saturating"), 10 * S, 20 * S)
-    assert (figures["MB/s"], figures["longest wait s"], figures["read delay s"]) == (0.01, 21, 3)
+    assert (figures["MB/s"], figures["longest wait s"], figures["read delay s"]) == (0.01, 21, 4)
 
 
-def read_delay(delays):
-    ack = {"producer": "quiet", "result": "OK", "sent_ns": 0, "done_ns": S}
+def read_delay(delays, done_ns=S + 1):
+    ack = {"producer": "quiet", "result": "OK", "sent_ns": S, "done_ns": done_ns}
     polls = [{"seq": seq, "read_ns": (1 + delay) * S} for seq, delay in enumerate(delays)]
     return measures.speed([ack | {"seq": poll["seq"]} for poll in polls], polls, PLAIN, 0, 9 * S)["read delay s"]
 
@@ -110,6 +110,10 @@ def read_delay(delays):
 def test_the_read_delay_shows_slow_followers_although_leaders_serve_half_of_the_reads():
     assert read_delay([0] * 21 + [0.3] * 19) > 3 * read_delay([0] * 19 + [0.06] * 21) > 0
     assert read_delay([0] * 39 + [5]) == read_delay([]) == 0
+
+
+def test_an_earlier_acknowledgement_does_not_lengthen_the_read_delay() -> None:
+    assert read_delay([2], done_ns=2 * S) == read_delay([2], done_ns=4 * S) == 2
 
 
 @pytest.mark.parametrize(
