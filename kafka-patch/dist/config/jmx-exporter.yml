@@ -40,6 +40,14 @@ rules:
     name: kafka_server_ReplicaManager_$1_total
     type: COUNTER
     labels: { topic: "$2" }
+  - pattern: kafka.server<type=ReplicaManager, name=(\w+), fromRack="?(.+?)"?, toRack="?(.+?)"?><>Count
+    name: kafka_server_ReplicaManager_$1_total
+    type: COUNTER
+    labels: { from_rack: "$2", to_rack: "$3" }
+  - pattern: kafka.server<type=ReplicaManager, name=(\w+), reason=(\w+)><>Count
+    name: kafka_server_ReplicaManager_$1_total
+    type: COUNTER
+    labels: { reason: "$2" }
   - pattern: kafka.server<type=ReplicaManager, name=(\w+)><>Value
     name: kafka_server_ReplicaManager_$1
     type: GAUGE

@@ -23,8 +23,28 @@ public final class FailoverTimes {
     public static final long SESSION_MS = 9000;
     /** How long a leader that may only be busy can leave fetches unanswered. */
     public static final long BUSY_LIMIT_MS = 10_000;
+    /** How long a follower avoids a relay after one failure. Further failures double it. */
+    public static final long RELAY_PAUSE_MS = 250;
+    public static final long RELAY_MAX_PAUSE_MS = 10_000;
+    /** A relay that works this long after a pause has its failures forgotten. */
+    public static final long RELAY_CALM_MS = 2_000;
 
     private FailoverTimes() { }
+
+    /** The time between the receipts of a follower that waits for a relay, given replica.early.removal.lag.ms. */
+    public static long relayReceiptMs(long lagMs) {
+        return Math.min(lagMs, FailoverConfigs.MIN_TIMEOUT_MS) / 5;
+    }
+
+    /** How long a relay may lack records before the leader is asked again. */
+    public static long relayWaitMs(long lagMs) {
+        return 2 * relayReceiptMs(lagMs);
+    }
+
+    /** The silence of a relay from which a follower turns to the leader. It precedes early removal. */
+    public static long relaySilentMs(long lagMs) {
+        return 4 * relayReceiptMs(lagMs);
+    }
 
     /** The silence of a whole rack that an overload does not explain. */
     public static long rackSilentMs(FailoverSettings settings) {

@@ -3,13 +3,14 @@ package io.rackspan.common;
 
 import org.apache.kafka.common.config.ConfigDef;
 
-/** The broker settings of read-ahead, fetch streams and pipelined transactions. */
+/** The broker settings of read-ahead, fetch streams, the relay and pipelined transactions. */
 public final class PipeliningConfigs {
 
     public static final String READ_AHEAD_ENABLE = "produce.read.ahead.enable";
     public static final String READ_AHEAD_NON_IDEMPOTENT_ENABLE = "produce.read.ahead.non.idempotent.enable";
     public static final String FETCH_STREAM_ENABLE = "replica.fetch.stream.enable";
     public static final String FETCH_STREAM_MIN_RTT_MS = "replica.fetch.stream.min.rtt.ms";
+    public static final String RELAY_ENABLE = "replica.fetch.relay.enable";
     public static final String TRANSACTION_PIPELINING_ENABLE = "transaction.pipelining.enable";
 
     private static final String SCOPE =
@@ -28,6 +29,10 @@ public final class PipeliningConfigs {
         .define(FETCH_STREAM_MIN_RTT_MS, ConfigDef.Type.INT, 4, ConfigDef.Range.atLeast(0), ConfigDef.Importance.LOW,
             "The round-trip time to a leader from which a follower uses a fetch stream. It returns to ordinary " +
             "fetches below half of this time. See <code>" + FETCH_STREAM_ENABLE + "</code>.")
+        .define(RELAY_ENABLE, ConfigDef.Type.BOOLEAN, false, ConfigDef.Importance.MEDIUM,
+            "Whether a follower copies records from a replica in its own rack when the leader is in another, so " +
+            "that each record enters a rack once. All three brokers must enable it, and the leader needs <code>" +
+            EarlyRemovalConfigs.EARLY_REMOVAL_ENABLE + "</code>." + SCOPE)
         .define(TRANSACTION_PIPELINING_ENABLE, ConfigDef.Type.BOOLEAN, true, ConfigDef.Importance.LOW,
             "Whether the transaction coordinator accepts the next change of a transaction while the previous one is " +
             "being replicated, and combines markers. Leaders then also retry adding a partition sooner and for up to " +

@@ -20,6 +20,8 @@ public enum Rule {
     TRANSACTION_PIPELINING(3, Scope.ANY_TOPIC),
     /** Includes the receipts and the tolerance that keep a slow follower in the ISR. */
     EARLY_REMOVAL(3, Scope.THIS_TOPIC),
+    /** Copying records from a replica in the same rack. It needs early removal to notice a stalled relay. */
+    RELAY(3, Scope.THIS_TOPIC),
     THROTTLE_EXEMPTIONS(3, Scope.ANY_TOPIC),
     CONTACT_REPORTS(3, Scope.ANY_TOPIC),
     EARLY_ELECTION(3, Scope.ANY_TOPIC),

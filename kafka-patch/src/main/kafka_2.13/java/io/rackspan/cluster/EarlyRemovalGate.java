@@ -292,6 +292,12 @@ public final class EarlyRemovalGate {
         return follower == null || follower.isWorthWaitingFor();
     }
 
+    /** True if the follower is in the ISR, has fetched in this leader epoch and does not lag. Needs no lock. */
+    public boolean keepsUp(int id) {
+        WatchedFollower follower = find(id);
+        return follower != null && isMember(id) && end(id) >= 0 && !follower.lag.isLagging();
+    }
+
     /** True if a write has to be appended although the ISR is insufficient. Call it with the partition's read lock. */
     public boolean defersRejection() {
         return followers.length > 0 && isInsufficient() && defer(List.of());

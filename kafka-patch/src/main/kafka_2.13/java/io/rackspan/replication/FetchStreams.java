@@ -21,6 +21,7 @@ import com.yammer.metrics.core.Meter;
 import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.Rule;
 import io.rackspan.metadata.RackRules;
+import io.rackspan.relay.Offer;
 
 import java.util.HashSet;
 import java.util.List;
@@ -80,7 +81,10 @@ public final class FetchStreams {
         if (stream == null) {
             respond.accept(WaitingFetches.error(Errors.FETCH_SESSION_ID_NOT_FOUND));
         } else {
-            stream.receive(request, fields, topicNames, readAhead, respond);
+            int follower = request.replicaId();
+            stream.offered(Offer.in(request.data()));
+            stream.receive(request, fields, topicNames, readAhead, response ->
+                replicas.relay().respond(stream.offer(), follower, response, () -> respond.accept(response)));
         }
     }
 

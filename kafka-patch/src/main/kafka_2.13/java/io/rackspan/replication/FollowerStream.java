@@ -10,6 +10,7 @@ import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 
 import io.rackspan.protocol.Flag;
+import io.rackspan.relay.Reference;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -122,8 +123,7 @@ final class FollowerStream {
                 // Kafka appends records after a gap, so nothing else would notice a lost response.
                 boolean continues = position.offset() == partition.expectedEnd;
                 boolean interrupted = data.errorCode() != Errors.NONE.code() || FetchResponse.isDivergingEpoch(data);
-                partition.expectedEnd =
-                    continues && !interrupted ? Batches.of(data, position.offset()).endOffset() : NONE;
+                partition.expectedEnd = continues && !interrupted ? endOffset(data, position.offset()) : NONE;
                 if (continues) {
                     accepted.put(partition.name, data);
                 }
@@ -131,6 +131,12 @@ final class FollowerStream {
         }
         answered = Set.copyOf(names);
         return accepted;
+    }
+
+    /** If a relay does not deliver, the log ends before its reference does, which starts the partition again. */
+    private static long endOffset(FetchResponseData.PartitionData data, long offset) {
+        Reference reference = FetchResponse.recordsSize(data) > 0 ? null : Reference.in(data);
+        return reference != null ? reference.range().endOffset() : Batches.of(data, offset).endOffset();
     }
 
     private static FetchRequestData.FetchPartition toWire(TopicPartition name, FetchRequest.PartitionData position) {

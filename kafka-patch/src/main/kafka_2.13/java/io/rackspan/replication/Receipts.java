@@ -43,6 +43,7 @@ public final class Receipts {
     /** Null while no receipts are wanted. */
     private Supplier<FetchRequest> emptyFetch;
     private Runnable slowBytesListener = () -> { };
+    private Selector polledSelector;
 
     /** The response of which only a part has arrived, or null. */
     private NetworkReceive partial;
@@ -94,10 +95,11 @@ public final class Receipts {
         return mayTurnSlow || nowMs < busyUntilMs ? Math.min(timeoutMs, WAIT_MS) : timeoutMs;
     }
 
-    /** Call it after each poll of the fetcher's client. Returns the responses without those to receipts. */
+    /** Call it after each poll of the fetcher's client. Returns only the leader's responses to the fetcher. */
     public List<ClientResponse> polled(KafkaClient client, Selector selector, List<ClientResponse> responses) {
         String second = secondConnection.idString();
-        responses.removeIf(response -> response.destination().equals(second));
+        polledSelector = selector;
+        responses.removeIf(response -> !response.destination().equals(leader.idString()));
         if (emptyFetch == null) {
             partial = null;
             if (selector.channel(second) != null) {
@@ -121,6 +123,25 @@ public final class Receipts {
         return responses;
     }
 
+    /** How much of an incomplete response from any node had arrived at the last poll. */
+    int partialBytes(String node) {
+        KafkaChannel channel = polledSelector.channel(node);
+        return channel == null || channel.currentReceive() == null ? 0 : channel.currentReceive().bytesRead();
+    }
+
+    /** Sends a receipt for a fetcher that waits for a relay instead of the leader. */
+    void sendNow(KafkaClient client, boolean isSlow) {
+        if (emptyFetch != null && client.isReady(secondConnection, time.milliseconds())) {
+            FetchRequest request = emptyFetch.get();
+            receipt(time.hiResClockMs(), isSlow).into(request.data());
+            StreamConnection.send(client, secondConnection.idString(), request, time.milliseconds());
+        }
+    }
+
+    private Receipt receipt(long nowMs, boolean isSlow) {
+        return new Receipt((int) Math.min(Integer.MAX_VALUE, nowMs - fetchedMs), isSlow);
+    }
+
     private void observePartial(KafkaChannel channel, long nowMs) {
         NetworkReceive current = channel == null ? null : channel.currentReceive();
         if (current == null || current.bytesRead() == 0) { // TLS has messages of its own, which yield no bytes.
@@ -140,13 +161,20 @@ public final class Receipts {
     private void observeComplete(Selector selector, long nowMs) {
         fetchedMs = answeredMs;
         answeredMs = nowMs;
+        long bytes = 0;
+        for (NetworkReceive receive : selector.completedReceives()) {
+            bytes += receive.source().equals(leader.idString()) ? receive.size() : 0;
+        }
+        observeBulk(bytes, nowMs);
+    }
+
+    /** Counts bytes that have crossed the leader's link, also to a relay. */
+    void observeBulk(long bytes, long nowMs) {
         if (nowMs - bulkSinceMs >= GAP_MS) {
             bulkSinceMs = nowMs;
             bulkBytes = 0;
         }
-        for (NetworkReceive receive : selector.completedReceives()) {
-            bulkBytes += receive.size();
-        }
+        bulkBytes += bytes;
         if (bulkBytes >= BULK_BYTES) {
             busyUntilMs = nowMs + GAP_MS;
             bulkSinceMs = nowMs;
@@ -162,7 +190,7 @@ public final class Receipts {
         }
         FetchRequest request = emptyFetch.get();
         if (isDue) {
-            new Receipt((int) Math.min(Integer.MAX_VALUE, nowMs - fetchedMs), nowMs < slowUntilMs).into(request.data());
+            receipt(nowMs, nowMs < slowUntilMs).into(request.data());
             nextReceiptMs = nowMs + PERIOD_MS;
         }
         nextUpkeepMs = nowMs + UPKEEP_MS;

@@ -16,10 +16,14 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.network.BrokerEndPoint;
 
+import io.rackspan.relay.FetcherClient;
+import io.rackspan.relay.RelayClient;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.function.Supplier;
 
 /**
  * A fetcher's connection to its leader, which carries either Kafka's blocking requests or a stream. A blocking request
@@ -32,8 +36,8 @@ public final class StreamConnection implements BlockingSend {
 
     private static final long POLL_MS = 1000;
 
-    /** A response, and when its request was sent. */
-    record Arrival(FetchResponse response, long sentNanos) {
+    /** A response, when its request was sent, and when it arrived. */
+    record Arrival(FetchResponse response, long sentNanos, long arrivedNanos) {
     }
 
     private final BrokerBlockingSender sender;
@@ -44,6 +48,7 @@ public final class StreamConnection implements BlockingSend {
     private final Deque<Long> sentNanos = new ArrayDeque<>();
     private final Deque<Arrival> arrived = new ArrayDeque<>();
     private boolean streaming;
+    private RelayClient relays;
 
     public StreamConnection(BrokerBlockingSender sender, Time time) {
         this.sender = sender;
@@ -62,7 +67,18 @@ public final class StreamConnection implements BlockingSend {
     @Override
     public ClientResponse sendRequest(AbstractRequest.Builder<? extends AbstractRequest> request) {
         endStream();
-        return sender.sendRequest(request);
+        if (relays == null || !relays.hasRelays() || !(request instanceof FetchRequest.Builder fetch)) {
+            return sender.sendRequest(request);
+        }
+        return sender.sendRequest(new AbstractRequest.Builder<FetchRequest>(ApiKeys.FETCH,
+            fetch.oldestAllowedVersion(), fetch.latestAllowedVersion()) {
+            @Override
+            public FetchRequest build(short version) {
+                FetchRequest built = fetch.build(version);
+                relays.offer(built.data());
+                return built;
+            }
+        });
     }
 
     @Override
@@ -82,6 +98,46 @@ public final class StreamConnection implements BlockingSend {
 
     public Receipts receipts() {
         return sender.receipts();
+    }
+
+    /** This connection's client for requests to relays. */
+    FetcherClient forRelays(Supplier<FetchRequest> emptyFetch) {
+        return new FetcherClient() {
+            @Override
+            public KafkaClient client() {
+                return client;
+            }
+
+            @Override
+            public void poll(long timeoutMs) {
+                StreamConnection.this.poll(timeoutMs);
+            }
+
+            @Override
+            public int partialBytes(String relay) {
+                return receipts().partialBytes(relay);
+            }
+
+            @Override
+            public void sendReceipt(boolean isSlow) {
+                receipts().sendNow(client, isSlow);
+            }
+
+            @Override
+            public void copied(int bytes) {
+                receipts().observeBulk(bytes, time.hiResClockMs());
+            }
+
+            @Override
+            public FetchRequest emptyFetch() {
+                return emptyFetch.get();
+            }
+        };
+    }
+
+    /** Adds the offers of this client to the blocking fetches. */
+    void offerWith(RelayClient offering) {
+        relays = offering;
     }
 
     /** Lets the kernel size the receive buffer from now on. A fixed size cannot be undone, so it reconnects once. */
@@ -161,7 +217,7 @@ public final class StreamConnection implements BlockingSend {
             if (!(response.responseBody() instanceof FetchResponse body)) {
                 throw lost("was disconnected before the response was read");
             }
-            arrived.add(new Arrival(body, sentNanos.removeFirst()));
+            arrived.add(new Arrival(body, sentNanos.removeFirst(), System.nanoTime()));
         }
     }
 

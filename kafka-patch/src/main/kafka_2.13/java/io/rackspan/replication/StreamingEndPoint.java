@@ -27,6 +27,8 @@ import io.rackspan.common.Rule;
 import io.rackspan.contact.PeerContacts;
 import io.rackspan.metadata.RackRules;
 import io.rackspan.network.Handshakes;
+import io.rackspan.relay.Reference;
+import io.rackspan.relay.RelayClient;
 
 import java.io.File;
 import java.util.Map;
@@ -59,9 +61,12 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
     private final boolean hasConfiguredBuffer;
     private final LeaderDistance distance;
     private final PeerContacts.Peer leader;
+    /** Null in Kafka's own tests. */
+    private final RelayClient relays;
 
     private long minRoundTripNanos;
     private boolean wanted;
+    private long arrivedNanos;
     private long nextReviewNanos = System.nanoTime();
     private long nextAttemptNanos = nextReviewNanos;
     // These belong to the current stream, while the connection has one.
@@ -92,12 +97,18 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
             leader.heard();
             replicas.stallWatch().foundNarrow(connection.brokerEndPoint().id());
         });
+        this.relays = replicas.relay() == null ? null : replicas.relay().client(connection.brokerEndPoint().id(),
+            connection.forRelays(() -> emptyFetch().build()), new LogContext(logPrefix));
+        connection.offerWith(relays);
     }
 
     @Override
     public ResultWithPartitions<Optional<ReplicaFetch>> buildFetch(
         Map<TopicPartition, PartitionFetchState> partitions) {
         boolean reviewed = review(partitions.keySet());
+        if (relays != null) {
+            relays.review(partitions.keySet(), reviewed);
+        }
         if (connection.isStreaming()) {
             Set<TopicPartition> offline = positions.update(partitions, reviewed);
             if (!wanted || stream.positions().isEmpty()) {
@@ -121,10 +132,16 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
 
     @Override
     public Map<TopicPartition, FetchResponseData.PartitionData> fetch(FetchRequest.Builder request) {
-        leader.asked();
         try {
+            if (relays != null) {
+                relays.prepare();
+            }
+            leader.asked();
             var response = connection.isStreaming() ? exchange(request) : fetchOnce(request);
             leader.answered();
+            if (relays != null) {
+                relays.fill(response, arrivedNanos);
+            }
             return response;
         } catch (Exception e) { // Kafka's Scala code throws undeclared checked exceptions.
             leader.failed();
@@ -141,6 +158,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
 
     private Map<TopicPartition, FetchResponseData.PartitionData> fetchOnce(FetchRequest.Builder request) {
         Map<TopicPartition, FetchResponseData.PartitionData> response = super.fetch(request);
+        arrivedNanos = System.nanoTime();
         if (wanted && System.nanoTime() - nextAttemptNanos >= 0) {
             beginIfFar();
         }
@@ -209,9 +227,13 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         while (stream.hasChanges() || connection.outstanding() < window.requests(System.nanoTime())) {
             FetchRequest request = empty.build();
             stream.fill(request.data(), (int) TimeUnit.NANOSECONDS.toMicros(window.gapNanos()));
+            if (relays != null) {
+                relays.offer(request.data());
+            }
             connection.send(request, config.replicaSocketTimeoutMs());
         }
         StreamConnection.Arrival arrival = connection.take();
+        arrivedNanos = arrival.arrivedNanos();
         FetchResponse response = arrival.response();
         StreamFields.Response fields = StreamFields.Response.of(response.data());
         if (response.error() != Errors.NONE) {
@@ -223,7 +245,8 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
             return Map.of();
         }
         Map<TopicPartition, FetchResponseData.PartitionData> accepted = stream.accept(response.data());
-        long withRecords = accepted.values().stream().filter(data -> FetchResponse.recordsSize(data) > 0).count();
+        long withRecords = accepted.values().stream()
+            .filter(data -> FetchResponse.recordsSize(data) > 0 || Reference.in(data) != null).count();
         long now = System.nanoTime();
         window.responded(now - arrival.sentNanos() - fields.heldNanos(), withRecords, now);
         return accepted;

@@ -13,6 +13,8 @@ import org.apache.kafka.common.utils.Time;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
+import io.rackspan.relay.Offer;
+
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;
@@ -62,6 +64,7 @@ final class WaitingFetches {
     private volatile long nextOffsetsNanos;
     private volatile boolean hasUrgentOffsets;
     private volatile boolean hasBacklog;
+    private volatile Offer offer;
 
     WaitingFetches(String name, Function<WaitingFetches, LeaderStream> stream, ScheduledExecutorService executor,
                    Time time, Consumer<WaitingFetches> onClose) {
@@ -122,6 +125,15 @@ final class WaitingFetches {
             }
             scheduleOffsets();
         }
+    }
+
+    /** The follower's latest offer, or null. It also holds for requests that have waited since a relay failed. */
+    Offer offer() {
+        return offer;
+    }
+
+    void offered(Offer latest) {
+        offer = latest;
     }
 
     /** Notes that offsets have moved. Unless that is urgent, they wait for the next response. It never blocks. */
@@ -235,12 +247,14 @@ final class WaitingFetches {
             FetchResponse.of(Errors.NONE, 0, FetchMetadata.INVALID_SESSION_ID, partitions, List.of());
         long now = time.nanoseconds();
         new StreamFields.Response(now - waiting.getFirst().arrivedNanos()).into(response.data());
+        // Responding can replace the records by references.
+        boolean hasRecords = partitions.values().stream().anyMatch(data -> FetchResponse.recordsSize(data) > 0);
         waiting.getFirst().respond().accept(response);
         waiting.removeFirst();
         if (!partitions.isEmpty()) {
             nextOffsetsNanos = now + gapNanos;
             // Offsets alone do not delay the records that follow.
-            if (partitions.values().stream().anyMatch(data -> FetchResponse.recordsSize(data) > 0)) {
+            if (hasRecords) {
                 nextResponseNanos = now + gapNanos;
                 idleFromNanos = now + maxWaitNanos;
             }
