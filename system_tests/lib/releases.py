@@ -20,6 +20,7 @@ from harness.upstream_tests.classes import artifacts
 from system_tests.lib.networks import Test
 
 THIRD = "18fb57f6"  # 4.3.1-3
+FOURTH = "51e7c603"  # 4.3.1-4
 _RESOLVED = Path("build", "artifacts.json")
 
 
@@ -96,9 +97,14 @@ def _has_our_libraries(source: Path) -> bool:
     theirs, ours = (root / "gradle" / "artifacts.lock" for root in (source, project_root()))
     if not (theirs.is_file() and (project_root() / _RESOLVED).is_file()):
         return False
-    then, now = (set(lock.read_text(encoding="utf-8").splitlines()) for lock in (theirs, ours))
-    added_roles = {role for line in now - then for role in line.rpartition(" ")[2].split(",")}
-    return then <= now and not added_roles & {"runtime", "updates"}
+    then, now = _locked(theirs), _locked(ours)
+    return then <= now and not {role for _, role in now - then} & {"runtime", "updates"}
+
+
+def _locked(lock: Path) -> set[tuple[str, str]]:
+    """Each artifact with each of its roles, because a later build may give an artifact further roles."""
+    lines = (line.rpartition(" ") for line in lock.read_text(encoding="utf-8").splitlines() if not line.startswith("#"))
+    return {(artifact, role) for artifact, _, roles in lines for role in roles.split(",")}
 
 
 def _compile_changes(commit: str, source: Path) -> Path:
