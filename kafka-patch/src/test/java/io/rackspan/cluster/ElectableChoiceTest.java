@@ -30,6 +30,7 @@ final class ElectableChoiceTest {
     private Electable present = Electable.NONE;
     private List<Integer> isr = List.of(1, 2, 3, 4);
     private int preferred = 1;
+    private int fewest = 1;
     private Set<Integer> removing = Set.of();
     private Set<Integer> incomplete = Set.of();
     private Predicate<Collection<Integer>> suffices = set -> set.size() >= 2;
@@ -44,7 +45,7 @@ final class ElectableChoiceTest {
     }
 
     private Electable best(long presentForMs) {
-        return new ElectableChoice(1, present, isr, preferred, removing, broker -> !incomplete.contains(broker), suffices,
+        return new ElectableChoice(1, present, isr, preferred, removing, broker -> !incomplete.contains(broker), suffices, fewest,
             broker -> delays.getOrDefault(broker, 0.0)).best(presentForMs);
     }
 
@@ -187,7 +188,7 @@ final class ElectableChoiceTest {
     @Test
     void eachDelayIsReadOnce() {
         List<Integer> asked = new ArrayList<>();
-        new ElectableChoice(1, present, isr, preferred, removing, broker -> true, suffices, broker -> {
+        new ElectableChoice(1, present, isr, preferred, removing, broker -> true, suffices, fewest, broker -> {
             asked.add(broker);
             return broker;
         }).best(LONG);
@@ -220,6 +221,37 @@ final class ElectableChoiceTest {
                 assertTrue(mayStay || !suffices.test(allowed), "seed " + seed);
             }
         }
+    }
+
+    @Test
+    void skippingTheSearchChangesNoChoice() {
+        for (int seed : Seeds.take(20_000)) {
+            Random random = new Random(seed);
+            int[] racks = random.ints(7, 0, 4).toArray();
+            int size = 1 + random.nextInt(4);
+            int span = 1 + random.nextInt(3);
+            double[] delay = random.doubles(7, 0, 1 + random.nextInt(40)).toArray();
+            Set<Integer> members = some(random);
+            members.add(1);
+            Set<Integer> lagging = some(random);
+            ElectableChoice choice = new ElectableChoice(1, Electable.of(members), List.of(1, 2, 3, 4, 5, 6), 1 + random.nextInt(6),
+                random.nextInt(4) == 0 ? some(random) : Set.of(), broker -> !lagging.contains(broker),
+                set -> set.size() >= size && set.stream().map(broker -> racks[broker]).distinct().count() >= span, Math.max(size, span),
+                broker -> delay[broker]);
+            long presentForMs = random.nextInt(1_000);
+            assertEquals(choice.search(presentForMs), choice.best(presentForMs), "seed " + seed);
+        }
+    }
+
+    @Test
+    void setWithoutRivalIsNotComparedWithAllOthers() {
+        isr = IntStream.rangeClosed(1, 9).boxed().toList();
+        present = set(1, 2);
+        fewest = 2;
+        List<Collection<Integer>> tested = new ArrayList<>();
+        suffices = set -> tested.add(set) && inTwoRacks(set);
+        assertNull(best(LONG));
+        assertEquals(List.of(List.of(1, 2)), tested);
     }
 
     private static Set<Integer> some(Random random) {

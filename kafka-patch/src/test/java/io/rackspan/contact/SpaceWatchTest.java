@@ -40,7 +40,10 @@ import static io.rackspan.common.ReserveRule.MIN_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.mockito.Mockito.doReturn;
 import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.spy;
+import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.when;
 import static org.mockito.Mockito.withSettings;
 
@@ -225,6 +228,19 @@ final class SpaceWatchTest {
     void sizeThatTheOtherDefaultOverrulesIsLogged(String name, String value) {
         start(Map.of(name, value));
         assertEquals(1, logged("is smaller than " + name + "=" + value).size());
+    }
+
+    @Test
+    void settingsAreCopiedOnlyAfterAChange() {
+        free[0] = TOTAL / 2;
+        AbstractConfig config = spy(new AbstractConfig(ReserveConfigs.CONFIG_DEF, Map.of(), false));
+        watch = new SpaceWatch(1, Map.of(data, new Volume(fileSystem, 0, TOTAL)), config, () -> rules,
+            path -> Uuid.ZERO_UUID, logs);
+        assertEquals(List.of(), logged("is smaller than"));
+        verify(config).originals();
+        doReturn(10).when(config).getInt(RESERVE_PERCENT);
+        doReturn(Map.of(RESERVE_PERCENT, "10")).when(config).originals();
+        assertEquals(1, logged("is smaller than " + RESERVE_PERCENT + "=10").size());
     }
 
     @ParameterizedTest

@@ -24,10 +24,11 @@ import java.util.function.Predicate;
  * @param removing  the replicas that a reassignment removes
  * @param complete  true for followers that have all that is acknowledged
  * @param suffices  true for sets with enough replicas in enough racks
+ * @param fewest    no set with fewer members suffices, except during a reassignment
  * @param delayMs   how long a follower takes
  */
 record ElectableChoice(int leader, Electable present, Collection<Integer> isr, int preferred, Collection<Integer> removing, IntPredicate complete,
-                       Predicate<Collection<Integer>> suffices, IntToDoubleFunction delayMs) {
+                       Predicate<Collection<Integer>> suffices, int fewest, IntToDoubleFunction delayMs) {
 
     /** Of more followers only the fastest are compared, unless they do not suffice. */
     private static final int MOST = 12;
@@ -56,7 +57,7 @@ record ElectableChoice(int leader, Electable present, Collection<Integer> isr, i
         }
 
         private boolean isClearlyFasterThan(Rated other) {
-            return other.costMs > 2 * costMs + CLEARLY_MS;
+            return isClearlyFaster(costMs, other.costMs);
         }
     }
 
@@ -69,6 +70,29 @@ record ElectableChoice(int leader, Electable present, Collection<Integer> isr, i
 
     /** The set to propose; null if the present one stays, or no other is possible. */
     Electable best(long presentForMs) {
+        boolean isSmallest = removing.isEmpty() && present.members().size() <= fewest;
+        return isSmallest && mayStay() && !hasRival() ? null : search(presentForMs);
+    }
+
+    /** True if a replica outside the present set is fast enough for a set with it to be worth a swap. */
+    private boolean hasRival() {
+        double costMs = rated(present.members()).costMs;
+        for (int replica : isr) {
+            if (!present.mayLead(replica)) {
+                double rivalMs = delayMs.applyAsDouble(replica);
+                if (isClearlyFaster(rivalMs, costMs) || replica == preferred && rivalMs <= costMs + NEARLY_MS)
+                    return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean isClearlyFaster(double costMs, double otherMs) {
+        return otherMs > 2 * costMs + CLEARLY_MS;
+    }
+
+    /** The same as {@link #best}, by a comparison of all sets. */
+    Electable search(long presentForMs) {
         List<Integer> followers = followers();
         Rated best = null;
         for (int chosen = 0; chosen < 1 << followers.size(); chosen++) {

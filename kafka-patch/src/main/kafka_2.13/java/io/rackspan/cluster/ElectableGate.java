@@ -357,7 +357,8 @@ public final class ElectableGate {
     private ElectableChoice choice(Collection<Integer> isr, long complete, int minReplicas, int minRacks, long nowMs) {
         Assignment now = assignment;
         IntFunction<ElectableChoice> spanning = span -> new ElectableChoice(quorum.leader(), committed, isr, now.preferred(), now.removing,
-            follower -> quorum.end(follower) >= complete, set -> suffices(set, minReplicas, span), follower -> delays.delayMs(follower, nowMs));
+            follower -> quorum.end(follower) >= complete, set -> suffices(set, minReplicas, span), Math.max(minReplicas, span),
+            follower -> delays.delayMs(follower, nowMs));
         int promised = now.removing.isEmpty() ? 0 : Math.max(pinnedRacks, racks.declaredRacks());
         if (promised > minRacks) {
             int reachable = racks.brokerRacks().span(now.staying().stream().filter(isr::contains).toList());

@@ -37,6 +37,11 @@ public final class RackGates {
     private final LedgerGate ledger;
     private final Time time;
 
+    /** The declared min.insync.racks, and the identity of the rules that it is from. Each append and each fetch asks. */
+    private record Declared(Object rules, int racks) { }
+
+    private volatile Declared declared = new Declared(null, 1);
+
     /** The replicas without those that a reassignment is adding. */
     private volatile List<Integer> original = List.of();
 
@@ -110,12 +115,25 @@ public final class RackGates {
     /** The min.insync.racks in force. A degrade ends on time by this broker's clock, also while the controllers cannot record its end. */
     public int minRacks() {
         RackRules rules = rules();
-        return rules.minRacksUnder(rules.degrade(topic, time), topic);
+        return minRacksUnder(rules, rules.degrade(topic, time));
+    }
+
+    private int minRacksUnder(RackRules rules, Degrade inForce) {
+        return inForce == null ? declaredRacks(rules) : rules.minRacksUnder(inForce, topic);
     }
 
     /** The min.insync.racks of the topic, ignoring a degrade. */
     int declaredRacks() {
-        return rules().declaredRacks(topic);
+        return declaredRacks(rules());
+    }
+
+    private int declaredRacks(RackRules rules) {
+        Declared known = declared;
+        if (known.rules != RackRules.identity(rules)) {
+            known = new Declared(RackRules.identity(rules), rules.declaredRacks(topic));
+            declared = known;
+        }
+        return known.racks;
     }
 
     /** The min.insync.replicas in force, given the configured value. A degrade lowers it until it ends by this broker's clock. */
@@ -195,7 +213,7 @@ public final class RackGates {
         // Both gates must see the same degrade, also when it begins or ends at this moment
         RackRules rules = rules();
         Degrade degrade = rules.degrade(topic, time);
-        return span.holdsHighWatermark(rules.minRacksUnder(degrade, topic), partition.state().isr(), original) || ledger.holds(degrade);
+        return span.holdsHighWatermark(minRacksUnder(rules, degrade), partition.state().isr(), original) || ledger.holds(degrade);
     }
 
     /** See {@link RackSpan#holdsHighWatermark}. */

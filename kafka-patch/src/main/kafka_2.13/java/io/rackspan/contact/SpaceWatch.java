@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -60,6 +61,11 @@ public final class SpaceWatch implements MetadataPublisher {
     private final ScheduledExecutorService timer =
         Executors.newSingleThreadScheduledExecutor(ThreadUtils.createThreadFactory("space-watch", true));
     private boolean isStarted;
+
+    /** The settings at the last look for a warning. Null if the operator may have changed them since. */
+    private final AtomicReference<DirectorySpace.Settings> reviewed = new AtomicReference<>();
+    /** The result of {@link #sizesSet} at that look, which copies all of the broker's settings. */
+    private Set<String> reviewedSizes = Set.of();
 
     /**
      * @param directoryId returns the id of a directory by its absolute path
@@ -118,7 +124,11 @@ public final class SpaceWatch implements MetadataPublisher {
         spaces.forEach((path, space) -> {
             SpaceLog log = spaceLogs.get(path);
             try {
-                log.settings(settings(), sizesSet(), space.measure().totalBytes());
+                DirectorySpace.Settings now = settings();
+                if (!now.equals(reviewed.getAndSet(now))) {
+                    reviewedSizes = sizesSet();
+                }
+                log.settings(now, reviewedSizes, space.measure().totalBytes());
                 preallocations.get(path).releaseIfShort(logs);
                 log.measured(space.state(), () -> storedBytes(path));
             } catch (RuntimeException e) {
@@ -147,6 +157,9 @@ public final class SpaceWatch implements MetadataPublisher {
 
     @Override
     public void onMetadataUpdate(MetadataDelta delta, MetadataImage image, LoaderManifest manifest) {
+        if (delta.configsDelta() != null) {
+            reviewed.set(null); // A size that is set to its default changes no value.
+        }
         if (!isStarted) {
             isStarted = true;
             timer.execute(() -> spaces.forEach(this::addGauges));

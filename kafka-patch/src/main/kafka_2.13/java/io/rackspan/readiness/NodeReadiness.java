@@ -85,6 +85,9 @@ public final class NodeReadiness implements AutoCloseable {
             }
         }
         publish();
+        if (file == null && state.equals(READY)) {
+            timer.shutdown(); // There is no file to restore, and the state is final.
+        }
     }
 
     private String evaluate() {
