@@ -6,11 +6,14 @@ import kafka.network.RequestChannel.Request;
 
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.network.NetworkSend;
+import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
 import org.apache.kafka.common.utils.LogCaptureAppender;
+import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.test.TestUtils;
 
 import org.junit.jupiter.api.AfterEach;
@@ -28,6 +31,7 @@ import scala.Option;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.mockito.Mockito.mock;
 
 /** The order of requests and responses on a connection of a real socket server that reads ahead. */
 final class ReadAheadTest {
@@ -96,6 +100,109 @@ final class ReadAheadTest {
         server.expectNoRequest();
         handlers.readAhead(second);
         server.expect(3);
+    }
+
+    /** Completes a request that was read ahead, which leaves the connection without a pipeline. */
+    private void rest() throws IOException {
+        sendProduces(0, 0);
+        server.respond(append(0, 0).get(0));
+        expectResponses(0);
+    }
+
+    @Test
+    void aProducerNeedsNoSignalUntilARequestIsNotReadAhead() throws IOException {
+        rest();
+        client.send(1, metadata());
+        server.respond(server.expect(1));
+        expectResponses(1);
+        for (int id = 2; id <= 5; id++) {
+            sendProduces(id, id);
+            Request request = server.expect(id);
+            assertEquals(id < 5, request.skipsReadAheadSignal().get(), "request " + id);
+            if (id < 4) {
+                handlers.readAhead(request);
+            }
+            server.respond(request);
+            expectResponses(id);
+        }
+    }
+
+    @Test
+    void inputStaysInTheSocketUntilTheHandlerReadsAheadOrResponds() throws IOException {
+        rest();
+        sendProduces(1, 3);
+        Request first = server.expect(1);
+        long before = server.readRequests();
+        server.expectNoRequest();
+        assertEquals(before + 4, server.readRequests(), "only the requests of expectNoRequest");
+        handlers.readAhead(first);
+        Request second = server.expect(2);
+        server.respond(first);
+        server.expectNoRequest();
+        server.respond(second);
+        server.respond(server.expect(3));
+        expectResponses(1, 2, 3);
+    }
+
+    @Test
+    void producesKeepTheirOrderWhenTheyRaceWithTheHandler() throws IOException {
+        rest();
+        sendProduces(1, 1);
+        for (int id = 1; id <= 1000; id++) {
+            Request request = server.expect(id);
+            if (id % 3 != 0) {
+                sendProduces(id + 1, id + 1);
+            }
+            if (id % 7 != 0) {
+                handlers.readAhead(request);
+            }
+            server.respond(request);
+            expectResponses(id);
+            if (id % 3 == 0) {
+                sendProduces(id + 1, id + 1);
+            }
+        }
+    }
+
+    @Test
+    void aThrottleStopsAProducerThatNeedsNoSignal() throws IOException {
+        rest();
+        sendProduces(1, 1);
+        Request first = append(1, 1).get(0);
+        handlers.startThrottling(first);
+        server.respond(first);
+        expectResponses(1);
+        sendProduces(2, 2);
+        server.expectNoRequest();
+        handlers.endThrottling(first);
+        server.expect(2);
+    }
+
+    @Test
+    void aFailedWriteClosesTheConnectionAndCountsItsRequests() throws Exception {
+        rest();
+        sendProduces(1, 3);
+        List<Request> requests = List.of(append(1, 1).get(0), server.expect(2));
+        server.expectNoRequest();
+        var answered = handlers.metrics().apply("Produce").totalTimeHist;
+        long before = answered.count();
+        client.reset();
+        requests.forEach(server::respond);
+        TestUtils.waitForCondition(() -> answered.count() == before + 2 && server.connections() == 1, 60_000,
+            "The connection or its requests were not accounted for");
+    }
+
+    /** Only a response that exceeds the socket's buffer is completed by a poll. */
+    @Test
+    void aSendIsDroppedIfARequestOfTheSamePollClosedItsConnection() throws IOException {
+        sendProduces(1, 1);
+        Request request = server.expect(1);
+        String id = request.context().connectionId;
+        ReadAhead readAhead = new ReadAhead(mock(Selector.class), Time.SYSTEM, send -> { }, sent -> { }, closed -> { });
+        readAhead.take(new RequestChannel.ReadAheadResponse(request));
+        readAhead.closed(id);
+        NetworkSend other = new NetworkSend("other", null);
+        assertEquals(List.of(other), readAhead.stillOpen(List.of(new NetworkSend(id, null), other)));
     }
 
     @Test

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.function.Executable;
 
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
@@ -64,6 +65,17 @@ final class ServerFixture implements AutoCloseable {
 
     RequestChannel handlers() {
         return server.dataPlaneRequestChannel();
+    }
+
+    /** The number of requests that the network thread has read from its sockets. */
+    long readRequests() {
+        return metrics.metrics().entrySet().stream().filter(metric -> metric.getKey().name().equals("response-total"))
+            .mapToLong(metric -> ((Number) metric.getValue().metricValue()).longValue()).sum();
+    }
+
+    /** The number of connections that count against the quotas, including the fixture's own. */
+    int connections() {
+        return server.connectionQuotas().get(InetAddress.getLoopbackAddress());
     }
 
     /** Takes the next request, which must have this correlation id. */
@@ -129,6 +141,11 @@ final class ServerFixture implements AutoCloseable {
         /** Sends a produce request that ends after its API key. */
         void sendMalformed() throws IOException {
             socket.getOutputStream().write(new byte[] {0, 0, 0, 2, 0, 0});
+        }
+
+        void reset() throws IOException {
+            socket.setSoLinger(true, 0);
+            socket.close();
         }
 
         void closeOutput() throws IOException {

@@ -20,9 +20,9 @@ import java.util.Deque;
  * request of another type, which includes a SASL handshake, is held until the pipeline is empty. A request leaves the
  * pipeline only when its response is written, so a client that does not read stops at the limits below.
  *
- * <p>A fetch stream stays unmuted while a request is handled, so the handler need not wake the network thread. Both
- * clear the request's {@code skipsReadAheadSignal}: the handler when it is done, and this class when the next request
- * arrives. If the next request comes first, it is held and the handler signals as usual.
+ * <p>The connection stays unmuted while a request is handled, so the handler need not wake the network thread. Both
+ * clear the request's {@code skipsReadAheadSignal}: the handler when it reads ahead, and this class when more input
+ * arrives. If the input comes first, the connection is muted before it is read, and the handler signals as usual.
  */
 final class Pipeline {
 
@@ -55,17 +55,46 @@ final class Pipeline {
     private boolean heldContinues;
     private int throttles;
     private boolean sending;
+    /** Whether the handler has read ahead of the latest request. */
+    private boolean hasReadAhead;
 
-    Pipeline(ReadAhead.Network network, String id, RequestChannel.Request first) {
+    /** Starts an empty pipeline on a connection that is not muted. */
+    Pipeline(ReadAhead.Network network, String id, ApiKeys type) {
         this.network = network;
         this.id = id;
         this.channel = network.channel(id);
-        this.apiKey = first.header().apiKey().id;
+        this.apiKey = type.id;
+    }
+
+    /** Takes over a connection that Kafka has muted for this request. */
+    Pipeline(ReadAhead.Network network, String id, RequestChannel.Request first) {
+        this(network, id, first.header().apiKey());
         if (channel != null) {
             // Kafka's mute states track a single request. From here on the channel is only muted or not muted.
             channel.handleChannelMuteEvent(KafkaChannel.ChannelMuteEvent.RESPONSE_SENT);
         }
         enqueue(first);
+    }
+
+    /** Call it before reading. Mutes the connection and returns false if the input has to wait for the handler. */
+    boolean admitsInput() {
+        if (!skipsSignal) {
+            return true;
+        }
+        requireSignal();
+        if (handling != null) {
+            updateMuting();
+        }
+        return handling == null;
+    }
+
+    /** Finds out whether the handler has read ahead without a signal. If it has not, it will signal when it does. */
+    private void requireSignal() {
+        if (skipsSignal && !handling.skipsReadAheadSignal().getAndSet(false)) {
+            handling = null;
+            hasReadAhead = true;
+        }
+        skipsSignal = false;
     }
 
     /** Keeps a request that must wait for earlier ones or has lost its connection. Returns whether it did. */
@@ -78,10 +107,7 @@ final class Pipeline {
         boolean sameType = payload.remaining() >= Short.BYTES && payload.getShort(payload.position()) == apiKey;
         // Kafka closes the connection at the first request of an expired session.
         heldContinues = sameType && !channel.serverAuthenticationSessionExpired(nowNanos);
-        if (handling != null && skipsSignal && !handling.skipsReadAheadSignal().getAndSet(false)) {
-            handling = null;
-        }
-        skipsSignal = false;
+        requireSignal();
         if (heldContinues && handling == null) {
             return false;
         }
@@ -101,8 +127,8 @@ final class Pipeline {
     /** Adds a request before a handler gets it. */
     void add(RequestChannel.Request request) {
         enqueue(request);
-        skipsSignal = apiKey == ApiKeys.FETCH.id;
-        request.skipsReadAheadSignal().set(skipsSignal);
+        skipsSignal = true;
+        request.skipsReadAheadSignal().set(true);
         updateMuting();
     }
 
@@ -110,6 +136,7 @@ final class Pipeline {
         slots.add(new Slot(request));
         requestBytes += request.sizeInBytes();
         handling = request;
+        hasReadAhead = false;
     }
 
     void take(RequestChannel.Response response) {
@@ -120,6 +147,10 @@ final class Pipeline {
         if (response instanceof RequestChannel.EndThrottlingResponse) {
             throttles--;
             return;
+        }
+        if (response.request() == handling) {
+            requireSignal();
+            hasReadAhead |= response instanceof RequestChannel.ReadAheadResponse;
         }
         // Nothing that follows a request that closes the connection may take effect.
         if (response.request() == handling && !(response instanceof RequestChannel.CloseConnectionResponse)) {
@@ -162,6 +193,7 @@ final class Pipeline {
             if (isOpen() && response instanceof RequestChannel.SendResponse send) {
                 sending = true;
                 network.send().accept(send);
+                network.unwritten().add(id);
             } else {
                 removeFirst();
                 network.updateMetrics().accept(response);
@@ -191,6 +223,11 @@ final class Pipeline {
      */
     boolean outlastsInput() {
         return apiKey == ApiKeys.PRODUCE.id;
+    }
+
+    /** True if the next produce request should start a pipeline at once, because the last one was read ahead. */
+    boolean expectsReadAhead() {
+        return hasReadAhead && apiKey == ApiKeys.PRODUCE.id && isOpen();
     }
 
     /** True if it holds a request whose turn has come. */

@@ -55,8 +55,12 @@ public final class ProduceReadAhead {
         /** Call it once, just before Kafka charges the quotas for the response. */
         public void complete(boolean acknowledged) {
             long now = time.nanoseconds();
-            shares.forEach(share -> share.window().remove(share.waiting(), acknowledged, now));
-            deposits.forEach(deposit -> deposit.refund(time));
+            for (Share share : shares) {
+                share.window().remove(share.waiting(), acknowledged, now);
+            }
+            for (QuotaDeposit deposit : deposits) {
+                deposit.refund(time);
+            }
             crowding.answered(connection, now);
         }
     }
@@ -115,6 +119,8 @@ public final class ProduceReadAhead {
         boolean qualifies = fits && (idempotent || isEnabled.test(PipeliningConfigs.READ_AHEAD_NON_IDEMPOTENT_ENABLE));
         if (qualifies && crowds) {
             crowding.logSuspension(time.nanoseconds());
+        } else if (qualifies && !quotas.produce().quotasEnabled() && !quotas.request().quotasEnabled()) {
+            appended.readsAhead = true;
         } else if (qualifies) {
             QuotaDeposit bytes = QuotaDeposit.chargeBytes(quotas.produce(), request, time);
             QuotaDeposit handlerTime = QuotaDeposit.chargeHandlerTime(quotas.request(), request, time);

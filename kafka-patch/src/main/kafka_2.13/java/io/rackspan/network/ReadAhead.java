@@ -7,14 +7,17 @@ import org.apache.kafka.common.network.KafkaChannel;
 import org.apache.kafka.common.network.NetworkReceive;
 import org.apache.kafka.common.network.NetworkSend;
 import org.apache.kafka.common.network.Selector;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.utils.Time;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -25,13 +28,20 @@ import java.util.function.Consumer;
  * {@code ReadAheadResponse}, once the request has had its effect and only waits. The connection then gets a
  * {@link Pipeline}, which decides about muting until the last response is sent. Other connections keep Kafka's logic.
  *
+ * <p>A pipeline also saves system calls. It needs no signal for most requests, and writes responses without waiting for
+ * a poll. A producer that was read ahead therefore gets its next pipeline as soon as its next request arrives.
+ *
  * <p>Each network thread has one instance, and only that thread uses it.
  */
 public final class ReadAhead {
 
-    /** The operations of the network thread that a pipeline needs. */
+    /**
+     * The operations of the network thread that a pipeline needs.
+     *
+     * @param unwritten the connections with a send that has not been tried yet
+     */
     record Network(Selector selector, Consumer<RequestChannel.SendResponse> send,
-                   Consumer<RequestChannel.Response> updateMetrics, Consumer<String> close) {
+                   Consumer<RequestChannel.Response> updateMetrics, Consumer<String> close, Queue<String> unwritten) {
 
         /** The open or closing channel of a connection, or null. */
         KafkaChannel channel(String id) {
@@ -47,12 +57,29 @@ public final class ReadAhead {
     private final List<String> releasable = new ArrayList<>();
     /** Connections with a pipeline that were closed since the last poll. */
     private final Set<String> justClosed = new HashSet<>();
+    /** Connections without a pipeline whose last produce request was read ahead. */
+    private final Set<String> resting = new HashSet<>();
 
     public ReadAhead(Selector selector, Time time, Consumer<RequestChannel.SendResponse> send,
                      Consumer<RequestChannel.Response> updateMetrics, Consumer<String> close) {
-        this.network = new Network(selector, send, updateMetrics, close);
+        this.network = new Network(selector, send, updateMetrics, close, new ArrayDeque<>());
         this.time = time;
         selector.deferEndOfInput(id -> pipelines.containsKey(id) && pipelines.get(id).outlastsInput());
+        selector.guardInput(this::admitsInput);
+    }
+
+    private boolean admitsInput(String id) {
+        Pipeline pipeline = pipelines.get(id);
+        return pipeline == null || pipeline.admitsInput();
+    }
+
+    /** Writes the new responses of pipelines. If it returns true, process the completed sends and call it again. */
+    public boolean write() {
+        boolean hasCompleted = false;
+        while (!network.unwritten().isEmpty()) {
+            hasCompleted |= network.selector().writeNow(network.unwritten().remove());
+        }
+        return hasCompleted;
     }
 
     /** The requests to process now: held ones whose turn has come, and the received ones that need not be held. */
@@ -83,7 +110,12 @@ public final class ReadAhead {
 
     /** Notes a request before it is passed to the handlers. Returns false if its connection has no pipeline. */
     public boolean received(RequestChannel.Request request) {
-        Pipeline pipeline = pipelines.get(request.context().connectionId);
+        String id = request.context().connectionId;
+        Pipeline pipeline = pipelines.get(id);
+        if (pipeline == null && request.header().apiKey() == ApiKeys.PRODUCE && resting.remove(id)) {
+            pipeline = new Pipeline(network, id, ApiKeys.PRODUCE);
+            pipelines.put(id, pipeline);
+        }
         if (pipeline != null) {
             pipeline.add(request);
         }
@@ -124,6 +156,7 @@ public final class ReadAhead {
 
     /** Notes that a connection is closed. Its pipeline stays until it has discarded the outstanding responses. */
     public void closed(String id) {
+        resting.remove(id);
         Pipeline pipeline = pipelines.get(id);
         if (pipeline != null) {
             justClosed.add(id);
@@ -139,6 +172,9 @@ public final class ReadAhead {
             network.selector().wakeup();
         } else if (pipeline.isEmpty()) {
             pipelines.remove(id);
+            if (pipeline.expectsReadAhead()) {
+                resting.add(id);
+            }
         }
     }
 }

@@ -29,6 +29,20 @@ final class BatchHistory {
         batches.add(batch);
     }
 
+    /** Adds the batches of this epoch that an append has collected. No other thread knows that history. */
+    synchronized void addAll(short producerEpoch, BatchHistory collected) {
+        if (collected.epoch == producerEpoch) {
+            for (BatchMetadata batch : collected.batches) {
+                add(producerEpoch, batch);
+            }
+        }
+    }
+
+    /** The number of batches of this epoch. */
+    synchronized int size(short producerEpoch) {
+        return producerEpoch == epoch ? batches.size() : 0;
+    }
+
     /** The batches of this epoch, oldest first. */
     synchronized List<BatchMetadata> batches(short producerEpoch) {
         return producerEpoch == epoch ? List.copyOf(batches) : List.of();

@@ -32,15 +32,26 @@ public final class DirectoryAppends implements AutoCloseable {
 
     /** Runs an append. An empty one does not reach the disk and is not counted. */
     public static <T> T run(String directory, int bytes, Supplier<T> append) {
-        DirectoryAppends appends = bytes == 0 || directory == null ? null : WATCHED.get(directory);
-        if (appends == null) {
-            return append.get();
-        }
-        appends.begun.incrementAndGet();
-        appends.pendingBytes.addAndGet(bytes);
+        DirectoryAppends appends = begin(directory, bytes);
         try {
             return append.get();
         } finally {
+            end(appends, bytes);
+        }
+    }
+
+    /** The first half of {@link #run}, for a caller that must not allocate. Pass the result to {@link #end}. */
+    static DirectoryAppends begin(String directory, int bytes) {
+        DirectoryAppends appends = bytes == 0 || directory == null ? null : WATCHED.get(directory);
+        if (appends != null) {
+            appends.begun.incrementAndGet();
+            appends.pendingBytes.addAndGet(bytes);
+        }
+        return appends;
+    }
+
+    static void end(DirectoryAppends appends, int bytes) {
+        if (appends != null) {
             appends.pendingBytes.addAndGet(-bytes);
             appends.ended.incrementAndGet();
         }

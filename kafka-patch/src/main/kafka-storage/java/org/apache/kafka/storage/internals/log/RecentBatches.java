@@ -42,6 +42,17 @@ final class RecentBatches {
         this.time = time;
     }
 
+    /** The batch in a producer's state or history that has these sequence numbers. */
+    static Optional<BatchMetadata> find(ProducerStateEntry state, Iterable<BatchMetadata> ofState, int firstSeq,
+                                        int lastSeq) {
+        for (BatchMetadata batch : ofState) {
+            if (batch.lastSeq() == lastSeq && batch.firstSeq() == firstSeq) {
+                return Optional.of(batch);
+            }
+        }
+        return find(state, firstSeq, lastSeq);
+    }
+
     /** The batch in a producer's history that has these sequence numbers. */
     static Optional<BatchMetadata> find(ProducerStateEntry state, int firstSeq, int lastSeq) {
         BatchHistory history = state.history;
@@ -75,14 +86,13 @@ final class RecentBatches {
         }
         appended.history = null;
         short epoch = appended.producerEpoch();
-        List<BatchMetadata> batches = collected.batches(epoch);
-        long previousOffset = offsetBeforeLast(current, epoch, batches);
+        long previousOffset = offsetBeforeLast(current, epoch, collected);
         BatchHistory known = current == null ? null : current.history;
         if (known == null && previousOffset < 0) {
             return;
         }
         BatchHistory history = known != null ? known : startHistory(current);
-        batches.forEach(batch -> history.add(epoch, batch));
+        history.addAll(epoch, collected);
         if (highWatermark < 0) {
             history.extendTo(neededUntilAfterLoad(appended));
         } else if (config.keepsRecentBatches(topic)) {
@@ -151,11 +161,12 @@ final class RecentBatches {
     }
 
     /** The end of the batch before the last appended one, or -1 if the epoch has no such batch. */
-    private static long offsetBeforeLast(ProducerStateEntry current, short epoch, List<BatchMetadata> appended) {
-        if (appended.size() > 1) {
-            return appended.get(appended.size() - 2).lastOffset();
+    private static long offsetBeforeLast(ProducerStateEntry current, short epoch, BatchHistory appended) {
+        int count = appended.size(epoch);
+        if (count > 1) {
+            return appended.batches(epoch).get(count - 2).lastOffset();
         }
-        boolean continues = !appended.isEmpty() && current != null && current.producerEpoch() == epoch;
+        boolean continues = count > 0 && current != null && current.producerEpoch() == epoch;
         return continues ? current.lastDataOffset() : -1;
     }
 
