@@ -321,9 +321,22 @@ final class RelayClientTest {
             assertEquals(List.of(1), copy(arrivedNanos));
         }
         assertEquals(FailoverTimes.relayWaitMs(lagMs), time.hiResClockMs() - startMs);
+        assertFalse(reportedSlow);
+        assertEquals(List.of(1), copy());
         assertTrue(reportedSlow);
         assertEquals(Map.of(), fallbacks());
         assertEquals(List.of(3), offer().relays());
+    }
+
+    @Test
+    void partitionThatRelayCannotAppendIsDeclinedLongBeforeMateWouldLeaveIsr() throws IOException {
+        Logs.append(leaderLogs.get(0), 100, 2);
+        long startMs = time.hiResClockMs();
+        while (!offer().declines(new PartitionId(Logs.TOPIC, 0)) && time.hiResClockMs() - startMs < 30_000) {
+            assertEquals(List.of(1), copy());
+        }
+        assertEquals(FailoverTimes.RELAY_STUCK_MS + FailoverTimes.relayWaitMs(lagMs), time.hiResClockMs() - startMs);
+        assertEquals(Map.of(Fallback.MISSING, 1L), fallbacks());
     }
 
     @ParameterizedTest

@@ -28,6 +28,8 @@ public final class FailoverTimes {
     public static final long RELAY_MAX_PAUSE_MS = 10_000;
     /** A relay that works this long after a pause has its failures forgotten. */
     public static final long RELAY_CALM_MS = 2_000;
+    /** A relay that lacks the same batch for this long may be unable to append it, which the leader does not see. */
+    public static final long RELAY_STUCK_MS = BUSY_LIMIT_MS / 2;
 
     private FailoverTimes() { }
 

@@ -12,7 +12,7 @@ enum Fallback {
     REFUSED,
     /** The relay has other bytes than the leader. This and the next reason affect only one partition. */
     MISMATCH,
-    /** The relay has no such log, or cannot read these offsets. */
+    /** The relay has no such log, cannot read these offsets, or has lacked them for long. */
     MISSING;
 
     String tag() {

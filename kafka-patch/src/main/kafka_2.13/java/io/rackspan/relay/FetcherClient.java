@@ -23,7 +23,7 @@ public interface FetcherClient {
      */
     void sendReceipt(boolean isSlow);
 
-    /** Notes bytes that have crossed the leader's link to a relay, and may have filled it. */
+    /** Notes bytes that cross the leader's link to a relay, and may fill it. */
     void copied(int bytes);
 
     /** A new fetch request of this follower without partitions. */

@@ -25,6 +25,11 @@ public final class Offer {
         this.declined = declined;
     }
 
+    /** True if the request has the field. Its content is not read. */
+    static boolean isIn(FetchRequestData request) {
+        return FIELD.read(request, false, in -> true);
+    }
+
     /** The offer in an authorized request, or null if it has none or an invalid one. */
     public static Offer in(FetchRequestData request) {
         return FIELD.read(request, null, in -> {

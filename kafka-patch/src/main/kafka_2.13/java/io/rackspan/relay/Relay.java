@@ -82,7 +82,7 @@ public final class Relay {
 
     /** Sends the response to an ordinary fetch of a follower. Only an authorized one gets records. */
     public void respond(FetchRequest request, FetchResponse response, Runnable send) {
-        boolean mayRefer = view.isEnabled() && request.version() >= 13 && response.data().responses().stream()
+        boolean mayRefer = Offer.isIn(request.data()) && request.version() >= 13 && response.data().responses().stream()
             .anyMatch(topic -> topic.partitions().stream().anyMatch(data -> FetchResponse.recordsSize(data) > 0));
         respond(mayRefer ? Offer.in(request.data()) : null, request.replicaId(), response, send);
     }

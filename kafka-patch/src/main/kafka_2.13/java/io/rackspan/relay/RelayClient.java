@@ -37,6 +37,10 @@ public final class RelayClient {
     private record Wanted(TopicPartition name, FetchResponseData.PartitionData data, Reference reference) {
     }
 
+    /** The relay has lacked the batch with this offset since that time. */
+    private record Lacking(long offset, long sinceMs) {
+    }
+
     private final int leader;
     private final FetcherClient fetcher;
     private final MateView broker;
@@ -46,6 +50,7 @@ public final class RelayClient {
     private final Logger log;
     private final Map<Integer, RelayLink> links = new HashMap<>();
     private final Map<TopicPartition, Pause> declined = new HashMap<>();
+    private final Map<TopicPartition, Lacking> lacking = new HashMap<>();
 
     private int partitionCount;
     private boolean awaitsLinks;
@@ -94,6 +99,7 @@ public final class RelayClient {
             }
         }
         declined.keySet().retainAll(partitions);
+        lacking.keySet().retainAll(partitions);
     }
 
     /** Call it before each fetch, when the previous response has been appended. */
@@ -212,6 +218,7 @@ public final class RelayClient {
         }
         link.pause().succeeded(time.hiResClockMs());
         boolean isLate = false;
+        boolean isSlow = false;
         int bytes = 0;
         for (FetchResponseData.FetchableTopicResponse topic : response.responses()) {
             List<FetchResponseData.PartitionData> parts = topic.partitions();
@@ -219,13 +226,15 @@ public final class RelayClient {
                 parts.isEmpty() ? null : wanted.remove(new PartitionId(topic.topicId(), parts.get(0).partitionIndex()));
             if (partition != null && parts.get(0).errorCode() == Errors.OFFSET_NOT_AVAILABLE.code()) {
                 isLate = true;
+                isSlow |= noteLacking(partition);
+                fetcher.copied(partition.reference.range().bytes());
             } else if (partition != null) {
                 bytes += accept(partition, parts);
             }
         }
         wanted.values().forEach(unanswered -> decline(unanswered, Fallback.MISSING));
         if (isLate) { // Only the leader can tell whether the relay has stalled or is behind a narrow link.
-            fetcher.sendReceipt(true);
+            fetcher.sendReceipt(isSlow);
         }
         if (bytes > 0) {
             relayBytes = relayBytes != null ? relayBytes : meters.bytesIn(ownRack, ownRack);
@@ -250,11 +259,25 @@ public final class RelayClient {
             return 0;
         }
         partition.data.setRecords(copy.records());
+        lacking.remove(partition.name);
         Pause pause = declined.get(partition.name);
         if (pause != null && pause.succeeded(time.hiResClockMs())) {
             declined.remove(partition.name);
         }
         return reference.range().bytes();
+    }
+
+    /**
+     * Returns true if the relay has lacked the batch for longer than a short pause explains. The leader then tolerates
+     * the delays of a narrow link, which would also delay the removal of this broker if it hung.
+     */
+    private boolean noteLacking(Wanted partition) {
+        Lacking now = new Lacking(partition.reference.range().offset(), time.hiResClockMs());
+        Lacking first = lacking.merge(partition.name, now, (old, added) -> old.offset == added.offset ? old : added);
+        if (now.sinceMs - first.sinceMs >= FailoverTimes.RELAY_STUCK_MS) {
+            decline(partition, Fallback.MISSING);
+        }
+        return now.sinceMs - first.sinceMs >= FailoverTimes.relayWaitMs(broker.lagMs());
     }
 
     private void decline(Wanted partition, Fallback reason) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.relay;
 
-import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -148,8 +147,8 @@ final class RelayServer {
     private static List<FetchResponseData.PartitionData> read(Awaited wanted) {
         try {
             return LogRanges.read(wanted.log, wanted.range);
-        } catch (IOException | KafkaException | IllegalArgumentException e) {
-            // The log starts later, has been truncated or closed, or is damaged. The mate turns to the leader.
+        } catch (IOException | RuntimeException e) {
+            // The log starts later, has been truncated or closed, or is damaged. No fetcher may fail for that.
             return List.of(error(Errors.OFFSET_OUT_OF_RANGE));
         }
     }
