@@ -7,7 +7,6 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import io.rackspan.cluster.WatchedFollower.Phase;
 import io.rackspan.common.Rule;
-import io.rackspan.contact.FollowerPace;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -296,15 +295,7 @@ public final class EarlyRemovalGate {
     /** True if the follower is in the ISR, has fetched in this leader epoch and does not lag. Needs no lock. */
     public boolean keepsUp(int id) {
         WatchedFollower follower = find(id);
-        return follower != null && isMember(id) && end(id) >= 0 && !follower.lag.isLagging()
-            && !exceedsFirstLimit(follower.pace);
-    }
-
-    /** Repeated stalls raise a follower's threshold. That keeps it in the ISR, but must not hold up its rack-mates. */
-    private boolean exceedsFirstLimit(FollowerPace pace) {
-        long raisedMs = pace.thresholdMs() - watch.settings().thresholdMs();
-        return raisedMs > 0 && watch.clockMs() - Math.max(pace.advancedAtMs(), pace.receivingAtMs(Long.MAX_VALUE))
-            >= pace.limitMs() - raisedMs;
+        return follower != null && isMember(id) && end(id) >= 0 && RelayFitness.keepsUp(follower, watch);
     }
 
     /** True if a write has to be appended although the ISR is insufficient. Call it with the partition's read lock. */
