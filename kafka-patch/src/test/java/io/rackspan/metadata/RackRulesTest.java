@@ -98,7 +98,8 @@ final class RackRulesTest {
         replay(racks(ConfigResource.Type.TOPIC, "t", "2"));
         assertEquals(Set.of(Rule.values()), applying("t"));
         assertEquals(EnumSet.complementOf(EnumSet.of(Rule.DUPLICATE_GUARDS, Rule.FETCH_STREAMS, Rule.READ_AHEAD,
-            Rule.EARLY_REMOVAL, Rule.EARLY_FAILOVER, Rule.STALE_LEADER)), applying("plain"));
+            Rule.EARLY_REMOVAL, Rule.RELAY, Rule.RECEIVE_BUFFERS, Rule.EARLY_FAILOVER, Rule.STALE_LEADER)),
+            applying("plain"));
         replay(level(2));
         assertEquals(Set.of(Rule.DUPLICATE_GUARDS, Rule.COORDINATOR_LOOKUP, Rule.ELECTABLE_SETS), applying("t"));
         replay(level(1));

@@ -8,6 +8,8 @@ import kafka.server.ReplicaQuota;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.KafkaStorageException;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.server.PartitionFetchState;
 import org.apache.kafka.server.ReplicaState;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
@@ -18,6 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -68,6 +71,32 @@ final class FollowerPositionsTest {
         positions.update(isRemoved ? Map.of() : state(5, 0, ReplicaState.TRUNCATING), false);
         assertEquals(Map.of(), stream.positions());
         positions.update(first, false);
+        assertEquals(Set.of(NAME), stream.positions().keySet());
+    }
+
+    @Test
+    void soonAfterAWalkOnlyAnsweredPartitionsAreUpdated() {
+        Map<TopicPartition, PartitionFetchState> next = state(6, 0, ReplicaState.FETCHING);
+        positions.update(first, false, 0);
+        positions.update(next, false, 1);
+        assertEquals(5, stream.positions().get(NAME).fetchOffset);
+        positions.update(next, false, 1_000_000);
+        assertEquals(6, stream.positions().get(NAME).fetchOffset);
+
+        stream.fill(new FetchRequestData(), 0);
+        var data = new StreamFields.Position(0, 6).into(new FetchResponseData.PartitionData());
+        stream.accept(new FetchResponseData().setResponses(List.of(
+            new FetchResponseData.FetchableTopicResponse().setTopicId(Uuid.ONE_UUID).setPartitions(List.of(data)))));
+        positions.update(state(7, 0, ReplicaState.FETCHING), false, 1_000_001);
+        assertEquals(7, stream.positions().get(NAME).fetchOffset);
+        positions.update(Map.of(new TopicPartition("other", 0), first.get(NAME)), false, 1_000_002);
+        assertEquals(Map.of(), stream.positions());
+    }
+
+    @Test
+    void addedPartitionIsFoundAtOnce() {
+        positions.update(Map.of(), false, 0);
+        positions.update(first, false, 0);
         assertEquals(Set.of(NAME), stream.positions().keySet());
     }
 

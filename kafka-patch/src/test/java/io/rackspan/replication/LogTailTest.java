@@ -27,7 +27,9 @@ import java.util.Map;
 import java.util.Optional;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.mockito.Mockito.RETURNS_MOCKS;
 import static org.mockito.Mockito.mock;
 
@@ -101,11 +103,41 @@ final class LogTailTest {
     }
 
     @Test
+    void remembersThePositionsThatOrdinaryReadsFind() throws IOException {
+        for (long offset = 1; offset < 5; offset++) {
+            append(log, 20);
+            assertReadsFrom(offset);
+        }
+        for (long offset = 2; offset <= 5; offset++) {
+            KnownPosition known = tail.reported(offset);
+            assertTrue(known.holds(log, offset));
+            assertEquals(log.read(offset, 0, FetchIsolation.LOG_END, true).fetchOffsetMetadata, known.metadata());
+        }
+        assertNull(tail.reported(4));
+        assertNull(tail.reported(6));
+    }
+
+    @Test
+    void positionHoldsOnlyInTheActiveSegmentOfItsLog() throws IOException {
+        KnownPosition known = tail.reported(1);
+        append(log, 20);
+        assertTrue(known.holds(log, 1));
+        assertFalse(known.holds(log, 2));
+        try (UnifiedLog moved = open("second")) {
+            append(moved, 50);
+            assertFalse(known.holds(moved, 1));
+        }
+        log.roll();
+        assertFalse(known.holds(log, 1));
+    }
+
+    @Test
     void declinesDeletedRecords() throws IOException {
         append(log, 20);
         log.updateHighWatermark(2);
         log.maybeIncrementLogStartOffset(2, LogStartOffsetIncrementReason.ClientRecordDeletion);
         assertNull(tail.read(log, 1, LARGE));
+        assertFalse(tail.reported(1).holds(log, 1));
     }
 
     @Test

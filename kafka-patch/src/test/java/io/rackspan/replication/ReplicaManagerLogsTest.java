@@ -8,6 +8,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
+import org.apache.kafka.server.storage.log.FetchIsolation;
 
 import io.rackspan.cluster.LeadingBroker;
 
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -67,6 +69,35 @@ final class ReplicaManagerLogsTest {
         assertEquals(0, read(3, LARGE).data().highWatermark());
         logs.report(List.of(at(2, LARGE)), 1);
         assertEquals(2, read(3, LARGE).data().highWatermark());
+    }
+
+    private LeaderLogs.Result reportKnown(long offset, int lastEpoch) {
+        var position = new FetchRequest.PartitionData(broker.id.topicId(), offset, 0, LARGE, Optional.of(1),
+            Optional.of(lastEpoch));
+        KnownPosition known = Objects.requireNonNull(tail.reported(offset));
+        return logs.report(List.of(new LeaderLogs.Fetch(broker.id, position, null, known)), 1).get(0);
+    }
+
+    @Test
+    void reportOfAKnownPositionReadsNothing() throws IOException {
+        broker.setIsr(1, 2);
+        broker.append(1);
+        read(1, LARGE);
+        broker.append(1);
+        var log = broker.partition.localLogOrException();
+        var expected = log.read(2, 0, FetchIsolation.LOG_END, true).fetchOffsetMetadata;
+        log.activeSegment().log().channel().truncate(0);
+        assertEquals(3, reportKnown(2, 1).logEndOffset());
+        assertEquals(expected, log.fetchOffsetSnapshot().highWatermark());
+    }
+
+    @Test
+    void knownPositionDoesNotCountAfterDivergenceOrInAnotherEpoch() {
+        broker.setIsr(1, 2);
+        assertTrue(FetchResponse.isDivergingEpoch(reportKnown(1, 0).data()));
+        broker.beginEpoch();
+        assertEquals(Errors.FENCED_LEADER_EPOCH.code(), reportKnown(1, 1).data().errorCode());
+        assertEquals(0, broker.partition.localLogOrException().highWatermark());
     }
 
     @Test

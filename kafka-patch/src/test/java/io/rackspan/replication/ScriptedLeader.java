@@ -117,6 +117,10 @@ final class ScriptedLeader implements AutoCloseable {
     private static ByteBuffer response(RequestHeader request, int padding) {
         FetchResponseData data = new FetchResponseData();
         data.unknownTaggedFields().add(new RawTaggedField(999, new byte[padding]));
+        return response(request, data);
+    }
+
+    private static ByteBuffer response(RequestHeader request, FetchResponseData data) {
         ResponseHeader header = request.toResponseHeader();
         ByteBuffer body = RequestUtils.serialize(header.data(), header.headerVersion(), data, request.apiVersion());
         return ByteBuffer.allocate(Integer.BYTES + body.remaining()).putInt(body.remaining()).put(body).flip();
@@ -129,6 +133,11 @@ final class ScriptedLeader implements AutoCloseable {
     /** The bytes of a response to the oldest fetch, of at least that size. */
     ByteBuffer responseOf(int bytes) {
         return response(fetches.remove(), bytes);
+    }
+
+    /** The bytes of that response to the oldest fetch. */
+    ByteBuffer responseOf(FetchResponseData data) {
+        return response(fetches.remove(), data);
     }
 
     /** Sends the next bytes of a response. */

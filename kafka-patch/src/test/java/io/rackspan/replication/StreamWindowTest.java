@@ -40,6 +40,21 @@ final class StreamWindowTest {
     }
 
     @Test
+    void aSlowStreamKeepsNoRequestsThatWouldExpire() {
+        StreamWindow window = new StreamWindow(20 * MS, 500 * MS, 0);
+        for (long now = 50; now <= 1000; now += 50) {
+            window.responded(20 * MS, 1, now * MS);
+        }
+        assertEquals(4, window.requests(1000 * MS));
+        for (long now = 1002; now <= 1008; now += 2) {
+            window.responded(20 * MS, 1, now * MS);
+        }
+        window.responded(20 * MS, 1, 1400 * MS);
+        assertEquals(12, window.requests(1400 * MS), "the next burst finds enough");
+        assertEquals(4, window.requests(1600 * MS));
+    }
+
+    @Test
     void aBusyStreamSpreadsItsResponsesOverTheRoundTrip() {
         assertEquals(StreamWindow.MAX_REQUESTS, busy(120).requests(20 * MS));
         assertEquals(10 * MS, busy(120).gapNanos());

@@ -11,7 +11,9 @@ import java.io.DataOutput;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -61,6 +63,27 @@ public final class TaggedField {
             throw new UncheckedIOException(e);
         }
         Tags.put(message, tag, bytes.toByteArray());
+    }
+
+    /** The bytes after the version, or null if the field is missing or of a later version. It suits hot paths. */
+    public ByteBuffer content(Message message) {
+        byte[] bytes = Tags.find(message, tag);
+        return bytes == null || bytes.length == 0 || bytes[0] != VERSION ? null : ByteBuffer.wrap(bytes).position(1);
+    }
+
+    /** A buffer for {@link #write(Message, ByteBuffer)} with room for that many bytes. */
+    public static ByteBuffer allocate(int bytes) {
+        return ByteBuffer.allocate(1 + bytes).put(VERSION);
+    }
+
+    /** Adds or replaces the field, with the bytes that were put into a buffer from {@link #allocate}. */
+    public void write(Message message, ByteBuffer content) {
+        byte[] bytes = content.array();
+        Tags.put(message, tag, content.hasRemaining() ? Arrays.copyOf(bytes, content.position()) : bytes);
+    }
+
+    public void remove(Message message) {
+        Tags.remove(message, tag);
     }
 
     public static <T> List<T> readList(DataInput in, Reader<T> element) throws IOException {

@@ -23,10 +23,19 @@ final class Tags {
     /** Gives a message a field, in place of one with the same tag. Fields are kept in the order of their tags, in which they have to be written. */
     static void put(Message message, int tag, byte[] data) {
         List<RawTaggedField> fields = message.unknownTaggedFields();
-        fields.removeIf(field -> field.tag() == tag);
+        remove(message, tag);
         int place = 0;
         while (place < fields.size() && fields.get(place).tag() < tag)
             place++;
         fields.add(place, new RawTaggedField(tag, data));
+    }
+
+    static void remove(Message message, int tag) {
+        List<RawTaggedField> fields = message.unknownTaggedFields();
+        for (int i = fields.size() - 1; i >= 0; i--) {
+            if (fields.get(i).tag() == tag) {
+                fields.remove(i);
+            }
+        }
     }
 }

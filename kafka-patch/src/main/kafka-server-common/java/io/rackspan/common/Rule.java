@@ -16,6 +16,8 @@ public enum Rule {
     /** Serving the streams that followers start, and letting the kernel size their buffers. */
     STREAM_SUPPORT(3, Scope.EVERY_TOPIC),
     FETCH_STREAMS(3, Scope.THIS_TOPIC),
+    /** Receiving in reused buffers. It applies to all partitions of a fetcher that has such a topic. */
+    RECEIVE_BUFFERS(3, Scope.THIS_TOPIC),
     READ_AHEAD(3, Scope.THIS_TOPIC),
     TRANSACTION_PIPELINING(3, Scope.ANY_TOPIC),
     /** Includes the receipts and the tolerance that keep a slow follower in the ISR. */

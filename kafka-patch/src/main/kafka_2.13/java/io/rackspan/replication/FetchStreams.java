@@ -64,7 +64,7 @@ public final class FetchStreams {
     /** True if the request belongs to a stream and this broker serves streams. Otherwise it is an ordinary fetch. */
     public boolean accepts(FetchRequest request, RackRules rules) {
         return RackRules.orNone(rules).applies(Rule.STREAM_SUPPORT) &&
-            request.isFromFollower() && StreamFields.Request.of(request.data()) != null &&
+            request.isFromFollower() && (Packing.isIn(request.data()) || StreamFields.isIn(request.data())) &&
             replicas.config().getBoolean(PipeliningConfigs.FETCH_STREAM_ENABLE);
     }
 
@@ -75,16 +75,19 @@ public final class FetchStreams {
      */
     public void handle(String connection, FetchRequest request, Map<Uuid, String> topicNames, Runnable readAhead,
                        Consumer<FetchResponse> respond) {
-        StreamFields.Request fields = StreamFields.Request.of(request.data());
-        WaitingFetches stream =
-            fields.sequence() == 0 ? open(connection, request.replicaId()) : byConnection.get(connection);
+        StreamFields.Request ordinary = StreamFields.Request.of(request.data()); // The first is never packed.
+        WaitingFetches stream = ordinary != null && ordinary.sequence() == 0
+            ? open(connection, request.replicaId()) : byConnection.get(connection);
         if (stream == null) {
             respond.accept(WaitingFetches.error(Errors.FETCH_SESSION_ID_NOT_FOUND));
         } else {
             int follower = request.replicaId();
             stream.offered(Offer.in(request.data()));
-            stream.receive(request, fields, topicNames, readAhead, response ->
-                replicas.relay().respond(stream.offer(), follower, response, () -> respond.accept(response)));
+            stream.receive(request, stream.unpack(request), topicNames, readAhead, response ->
+                replicas.relay().respond(stream.offer(), follower, response, () -> {
+                    stream.packing().pack(response.data());
+                    respond.accept(response);
+                }));
         }
     }
 

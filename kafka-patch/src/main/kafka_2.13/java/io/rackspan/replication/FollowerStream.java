@@ -15,6 +15,7 @@ import io.rackspan.relay.Reference;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -111,7 +112,7 @@ final class FollowerStream {
     /** The partitions of a response that answer a fetch from their current position. */
     Map<TopicPartition, FetchResponseData.PartitionData> accept(FetchResponseData response) {
         Map<TopicPartition, FetchResponseData.PartitionData> accepted = new LinkedHashMap<>();
-        List<TopicPartition> names = new ArrayList<>();
+        Set<TopicPartition> names = new HashSet<>();
         for (FetchResponseData.FetchableTopicResponse topic : response.responses()) {
             for (FetchResponseData.PartitionData data : topic.partitions()) {
                 Followed partition = followed.get(new PartitionKey(topic.topicId(), data.partitionIndex()));
@@ -129,7 +130,7 @@ final class FollowerStream {
                 }
             }
         }
-        answered = Set.copyOf(names);
+        answered = names;
         return accepted;
     }
 

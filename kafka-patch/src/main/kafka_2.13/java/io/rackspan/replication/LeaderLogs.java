@@ -12,8 +12,17 @@ import java.util.List;
 /** The leader's logs as one follower sees them. Results have the order of the arguments. */
 interface LeaderLogs {
 
-    /** A position of the follower, or one to read from. Only reads have a tail, which lasts as long as their start. */
-    record Fetch(TopicIdPartition partition, FetchRequest.PartitionData data, LogTail tail) {
+    /**
+     * A position of the follower, or one to read from.
+     *
+     * @param tail  only for reads; it lasts as long as their start
+     * @param known only for reports, and null if the offset has to be looked up
+     */
+    record Fetch(TopicIdPartition partition, FetchRequest.PartitionData data, LogTail tail, KnownPosition known) {
+
+        Fetch(TopicIdPartition partition, FetchRequest.PartitionData data, LogTail tail) {
+            this(partition, data, tail, null);
+        }
 
         Fetch(TopicIdPartition partition, FetchRequest.PartitionData data) {
             this(partition, data, null);

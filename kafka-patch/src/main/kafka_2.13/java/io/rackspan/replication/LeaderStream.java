@@ -65,7 +65,11 @@ final class LeaderStream {
     void receive(FetchRequest request, long sequence, Map<Uuid, String> topicNames, double share) {
         List<Report> reports = reports(request.data(), sequence, topicNames, share);
         if (!reports.isEmpty()) {
-            settle(reports, logs.report(reports.stream().map(Report::fetch).toList(), request.replicaEpoch()));
+            List<LeaderLogs.Fetch> positions = new ArrayList<>(reports.size());
+            for (Report report : reports) {
+                positions.add(report.fetch());
+            }
+            settle(reports, logs.report(positions, request.replicaEpoch()));
         }
     }
 
@@ -135,12 +139,12 @@ final class LeaderStream {
                         throw new IllegalStateException("The follower reported " + position + " for " + known.id() +
                             ", which does not continue its stream");
                     }
-                    reports.put(key, new Report(new LeaderLogs.Fetch(known.id(), position), known.start(), false));
+                    reports.put(key, new Report(known.report(position), known.start(), false));
                 }
             }
         }
         confirm(share, reports);
-        return List.copyOf(reports.values());
+        return new ArrayList<>(reports.values());
     }
 
     private void confirm(double share, Map<PartitionKey, Report> reports) {
@@ -150,8 +154,9 @@ final class LeaderStream {
             PartitionKey key = partitions.keySet().iterator().next();
             SentPartition known = partitions.remove(key);
             partitions.put(key, known);
-            reports.putIfAbsent(key,
-                new Report(new LeaderLogs.Fetch(known.id(), known.reported()), known.start(), false));
+            if (!reports.containsKey(key)) {
+                reports.put(key, new Report(known.report(known.reported()), known.start(), false));
+            }
         }
     }
 
@@ -197,9 +202,14 @@ final class LeaderStream {
         if (candidates.isEmpty() || bytesInFlight >= maxBytes) {
             return;
         }
-        List<SentPartition> reading = new ArrayList<>(candidates);
-        reading.removeIf(partition -> !partition.hasRoom() || response.containsKey(partition.id()));
-        List<LeaderLogs.Fetch> fetches = reading.stream().map(SentPartition::nextRead).toList();
+        List<SentPartition> reading = new ArrayList<>(candidates.size());
+        List<LeaderLogs.Fetch> fetches = new ArrayList<>(candidates.size());
+        for (SentPartition partition : candidates) {
+            if (partition.hasRoom() && !response.containsKey(partition.id())) {
+                reading.add(partition);
+                fetches.add(partition.nextRead());
+            }
+        }
         List<LeaderLogs.Result> results = logs.read(fetches, (int) (maxBytes - bytesInFlight));
         for (int i = 0; i < reading.size(); i++) {
             SentPartition partition = reading.get(i);

@@ -7,6 +7,8 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
 
 /**
  * Reads what was appended to a log since the previous read. It must not be used across a truncation.
@@ -14,15 +16,28 @@ import java.nio.ByteBuffer;
  * <p>An ordinary read looks for its offset with one system call per batch since the last index entry, and its records
  * take two writes to the socket. A stream reads a few small batches at a time, so it would pay that for almost every
  * batch. This class remembers the file position instead, and records in memory share one write with the response.
+ * The follower later reports the same log ends, so their positions are kept until then.
  */
 final class LogTail {
 
+    private static final int MAX_ENDS = 2 * StreamWindow.MAX_REQUESTS;
+
+    /** The log ends that reads have seen, from the last reported one on. */
+    private final Deque<KnownPosition> ends = new ArrayDeque<>(2);
     private LogSegment segment;
     private LogOffsetMetadata end = LogOffsetMetadata.UNKNOWN_OFFSET_METADATA;
 
     /** The log end at the last call of {@link #read}. */
     long endOffset() {
         return end.messageOffset;
+    }
+
+    /** The position of an offset that the follower has reported, or null. Lower offsets are forgotten. */
+    KnownPosition reported(long offset) {
+        while (!ends.isEmpty() && ends.getFirst().metadata().messageOffset < offset) {
+            ends.removeFirst();
+        }
+        return ends.isEmpty() || ends.getFirst().metadata().messageOffset != offset ? null : ends.getFirst();
     }
 
     /**
@@ -35,6 +50,7 @@ final class LogTail {
         end = log.logEndOffsetMetadata();
         LogSegment active = log.activeSegment();
         segment = active.baseOffset() == end.segmentBaseOffset ? active : null;
+        remember();
         int bytes = end.relativePositionInSegment - from.relativePositionInSegment;
         if (segment == null || segment != previous || from.messageOffset != offset || offset < log.logStartOffset() ||
             bytes < 0 || bytes > maxBytes) {
@@ -50,5 +66,16 @@ final class LogTail {
             return null; // The ordinary read reports a failed directory.
         }
         return buffer.remaining() == bytes ? buffer : null;
+    }
+
+    private void remember() {
+        KnownPosition last = ends.peekLast();
+        if (last != null && last.segment() != segment) {
+            ends.clear();
+        }
+        boolean isNew = ends.isEmpty() || last.metadata().messageOffset != end.messageOffset;
+        if (segment != null && isNew && ends.size() < MAX_ENDS) {
+            ends.add(new KnownPosition(segment, end));
+        }
     }
 }

@@ -6,6 +6,7 @@ import kafka.server.ReplicaManager;
 import kafka.server.ReplicaQuota;
 
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
@@ -13,6 +14,7 @@ import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.server.storage.log.FetchIsolation;
 import org.apache.kafka.server.storage.log.FetchParams;
+import org.apache.kafka.storage.internals.log.LogReadInfo;
 import org.apache.kafka.storage.internals.log.LogReadResult;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
@@ -28,7 +30,8 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Serves a stream with the same reads as an ordinary fetch of a follower, including its replication quota. Small
- * amounts of new records of an unthrottled partition come from its {@link LogTail} instead.
+ * amounts of new records of an unthrottled partition come from its {@link LogTail} instead, which also spares most
+ * reports their read.
  */
 final class ReplicaManagerLogs implements LeaderLogs {
 
@@ -48,25 +51,37 @@ final class ReplicaManagerLogs implements LeaderLogs {
 
     @Override
     public List<Result> report(List<Fetch> positions, long brokerEpoch) {
-        return fetch(positions, brokerEpoch, 0, true);
+        FetchParams params = params(brokerEpoch, 0);
+        List<Result> results = new ArrayList<>(positions.size());
+        for (Fetch fetch : positions) {
+            results.add(fetch.known() == null ? null : reportKnown(fetch, params));
+        }
+        return complete(results, positions, params, true);
     }
 
     @Override
     public List<Result> read(List<Fetch> positions, int maxBytes) {
         List<Result> results = new ArrayList<>(positions.size());
-        List<Fetch> ordinary = new ArrayList<>();
         int copied = 0;
         for (Fetch fetch : positions) {
             Result result = readTail(fetch, Math.min(maxBytes, TAIL_RESPONSE_BYTES) - copied);
-            if (result == null) {
-                ordinary.add(fetch);
-            } else {
-                copied += FetchResponse.recordsSize(result.data());
-            }
+            copied += result == null ? 0 : FetchResponse.recordsSize(result.data());
             results.add(result);
         }
+        return complete(results, positions, params(-1, maxBytes - copied), false);
+    }
+
+    /** Replaces the results that are null by those of ordinary fetches. */
+    private List<Result> complete(List<Result> results, List<Fetch> positions, FetchParams params,
+                                  boolean acknowledge) {
+        List<Fetch> ordinary = new ArrayList<>();
+        for (int i = 0; i < results.size(); i++) {
+            if (results.get(i) == null) {
+                ordinary.add(positions.get(i));
+            }
+        }
         if (!ordinary.isEmpty()) {
-            Iterator<Result> others = fetch(ordinary, -1, maxBytes - copied, false).iterator();
+            Iterator<Result> others = fetch(ordinary, params, acknowledge).iterator();
             results.replaceAll(result -> result == null ? others.next() : result);
         }
         return results;
@@ -93,6 +108,28 @@ final class ReplicaManagerLogs implements LeaderLogs {
                 replica.get().markCaughtUp(timeMs);
             }
         }
+    }
+
+    /** Returns null after an error, which an ordinary fetch then finds again and translates. */
+    private Result reportKnown(Fetch fetch, FetchParams params) {
+        Option<Partition> online = replicas.onlinePartition(fetch.partition().topicPartition());
+        if (online.isEmpty() || !online.get().topicId().contains(fetch.partition().topicId())) {
+            return null;
+        }
+        long timeMs = System.currentTimeMillis();
+        LogReadInfo read;
+        try {
+            read = online.get().fetchRecords(params, fetch.data(), timeMs, 0, false, true, fetch.known());
+        } catch (ApiException e) {
+            return null;
+        }
+        FetchResponseData.PartitionData data = new FetchResponseData.PartitionData()
+            .setPartitionIndex(fetch.partition().partition())
+            .setHighWatermark(read.highWatermark())
+            .setLastStableOffset(read.lastStableOffset())
+            .setLogStartOffset(read.logStartOffset());
+        read.divergingEpoch().ifPresent(data::setDivergingEpoch);
+        return new Result(data, read.logEndOffset(), timeMs);
     }
 
     /** Returns null if the partition needs an ordinary read, which also finds any error. */
@@ -128,15 +165,17 @@ final class ReplicaManagerLogs implements LeaderLogs {
             partition.getReplica(follower).isDefined();
     }
 
-    private List<Result> fetch(List<Fetch> positions, long brokerEpoch, int maxBytes, boolean acknowledge) {
+    private FetchParams params(long brokerEpoch, int maxBytes) {
+        return new FetchParams(follower, brokerEpoch, 0, 0, maxBytes, FetchIsolation.LOG_END, Optional.empty());
+    }
+
+    private List<Result> fetch(List<Fetch> positions, FetchParams params, boolean acknowledge) {
         List<Tuple2<TopicIdPartition, FetchRequest.PartitionData>> named = new ArrayList<>(positions.size());
         for (Fetch fetch : positions) {
             if (fetch.partition().topic() != null) {
                 named.add(new Tuple2<>(fetch.partition(), fetch.data()));
             }
         }
-        FetchParams params =
-            new FetchParams(follower, brokerEpoch, 0, 0, maxBytes, FetchIsolation.LOG_END, Optional.empty());
         Iterator<Tuple2<TopicIdPartition, LogReadResult>> read = CollectionConverters.asJava(
             replicas.readFromLog(params, CollectionConverters.asScala(named), quota, !acknowledge).iterator());
         List<Result> results = new ArrayList<>(positions.size());

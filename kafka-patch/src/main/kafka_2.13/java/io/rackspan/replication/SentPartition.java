@@ -59,6 +59,11 @@ final class SentPartition {
             position.fetchOffset >= reported.fetchOffset && position.fetchOffset <= sentEnd;
     }
 
+    /** The report of a position with which the partition {@link #continuesWith continues}. */
+    LeaderLogs.Fetch report(FetchRequest.PartitionData position) {
+        return new LeaderLogs.Fetch(id, position, null, tail.reported(position.fetchOffset));
+    }
+
     /**
      * Takes a new position of the follower.
      *

@@ -89,6 +89,7 @@ public final class StreamConnection implements BlockingSend {
     @Override
     public void close() {
         sender.close();
+        sender.buffers().close();
     }
 
     @Override
@@ -138,6 +139,16 @@ public final class StreamConnection implements BlockingSend {
     /** Adds the offers of this client to the blocking fetches. */
     void offerWith(RelayClient offering) {
         relays = offering;
+    }
+
+    /** Receives the leader's responses in the buffers of that pool, or on the heap if it is null. */
+    void reuseBuffers(BufferPool pool) {
+        sender.buffers().reuseFrom(pool);
+    }
+
+    /** Removes the records from all responses that the fetcher has taken, and lets others use their buffers. */
+    void recycleBuffers() {
+        sender.buffers().recycle(response -> arrived.stream().anyMatch(queued -> queued.response() == response));
     }
 
     /** Lets the kernel size the receive buffer from now on. A fixed size cannot be undone, so it reconnects once. */
@@ -212,7 +223,7 @@ public final class StreamConnection implements BlockingSend {
         return arrived.removeFirst();
     }
 
-    private void poll(long timeoutMs) {
+    void poll(long timeoutMs) {
         for (ClientResponse response : client.poll(timeoutMs, time.milliseconds())) {
             if (!(response.responseBody() instanceof FetchResponse body)) {
                 throw lost("was disconnected before the response was read");

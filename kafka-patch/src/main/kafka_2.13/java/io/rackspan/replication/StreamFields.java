@@ -3,8 +3,11 @@ package io.rackspan.replication;
 
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.protocol.Message;
 
 import io.rackspan.protocol.TaggedField;
+
+import java.nio.ByteBuffer;
 
 /** The tagged fields that make fetch requests and responses part of a stream. Readers return null without the field. */
 final class StreamFields {
@@ -12,6 +15,20 @@ final class StreamFields {
     private static final TaggedField FIELD = new TaggedField(10_008);
 
     private StreamFields() {
+    }
+
+    static boolean isIn(FetchRequestData request) {
+        return content(request, Long.BYTES + Integer.BYTES) != null;
+    }
+
+    static void remove(Message message) {
+        FIELD.remove(message);
+    }
+
+    /** The content of the field, or null unless it has at least that many bytes. */
+    private static ByteBuffer content(Message message, int bytes) {
+        ByteBuffer content = FIELD.content(message);
+        return content == null || content.remaining() < bytes ? null : content;
     }
 
     /**
@@ -23,14 +40,12 @@ final class StreamFields {
     record Request(long sequence, int gapMicros) {
 
         static Request of(FetchRequestData data) {
-            return FIELD.read(data, null, in -> new Request(in.readLong(), in.readInt()));
+            ByteBuffer in = content(data, Long.BYTES + Integer.BYTES);
+            return in == null ? null : new Request(in.getLong(), in.getInt());
         }
 
         void into(FetchRequestData data) {
-            FIELD.write(data, this, (value, out) -> {
-                out.writeLong(sequence);
-                out.writeInt(gapMicros);
-            });
+            FIELD.write(data, TaggedField.allocate(Long.BYTES + Integer.BYTES).putLong(sequence).putInt(gapMicros));
         }
     }
 
@@ -38,11 +53,12 @@ final class StreamFields {
     record Response(long heldNanos) {
 
         static Response of(FetchResponseData data) {
-            return FIELD.read(data, null, in -> new Response(in.readLong()));
+            ByteBuffer in = content(data, Long.BYTES);
+            return in == null ? null : new Response(in.getLong());
         }
 
         void into(FetchResponseData data) {
-            FIELD.write(data, this, (value, out) -> out.writeLong(heldNanos));
+            FIELD.write(data, TaggedField.allocate(Long.BYTES).putLong(heldNanos));
         }
     }
 
@@ -55,14 +71,12 @@ final class StreamFields {
     record Position(long start, long offset) {
 
         static Position of(FetchResponseData.PartitionData data) {
-            return FIELD.read(data, null, in -> new Position(in.readLong(), in.readLong()));
+            ByteBuffer in = content(data, 2 * Long.BYTES);
+            return in == null ? null : new Position(in.getLong(), in.getLong());
         }
 
         FetchResponseData.PartitionData into(FetchResponseData.PartitionData data) {
-            FIELD.write(data, this, (value, out) -> {
-                out.writeLong(start);
-                out.writeLong(offset);
-            });
+            FIELD.write(data, TaggedField.allocate(2 * Long.BYTES).putLong(start).putLong(offset));
             return data;
         }
     }

@@ -9,7 +9,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>The gap spreads the responses over a round trip and bounds their CPU cost. The number of requests follows the
  * traffic, so an idle stream has one, like an ordinary fetcher. A request is replaced only after its response was
- * processed, so a slow leader or follower gets fewer and larger responses.
+ * processed, so a slow leader or follower gets fewer and larger responses. More requests than a round trip uses would
+ * only expire, which costs an empty response and another request each.
  *
  * <p>With many busy partitions every gap ends in a response, and every response in further produce requests. The gap
  * then grows, which saves CPU time and adds at most an eighth of the round trip to the mean latency.
@@ -38,6 +39,8 @@ final class StreamWindow {
     private final long maxWaitNanos;
     /** When the last responses with records arrived, as a ring. */
     private final long[] busyNanos = new long[MAX_REQUESTS];
+    /** For each of them, how many had arrived within a round trip. */
+    private final int[] bursts = new int[MAX_REQUESTS];
     private int lastBusy;
     /** The moving average of the partitions with records in a response. */
     private double busyPartitions;
@@ -69,6 +72,11 @@ final class StreamWindow {
         if (partitions > 0) {
             lastBusy = (lastBusy + 1) % MAX_REQUESTS;
             busyNanos[lastBusy] = nowNanos;
+            long span = roundTripNanos() + (long) queueNanos + gapNanos();
+            bursts[lastBusy] = 0;
+            for (long arrived : busyNanos) {
+                bursts[lastBusy] += nowNanos - arrived <= span ? 1 : 0;
+            }
         }
     }
 
@@ -83,14 +91,14 @@ final class StreamWindow {
         return Math.max(usual, (long) queueNanos / 2);
     }
 
-    /** The number of requests to keep in flight: about as many as records will use before they expire. */
+    /** The number of requests to keep in flight: twice as many as the busiest recent round trip has used. */
     int requests(long nowNanos) {
         if (nowNanos - busyNanos[lastBusy] >= IDLE_NANOS) {
             return 1;
         }
         int recent = 0;
-        for (long arrived : busyNanos) {
-            recent += nowNanos - arrived < maxWaitNanos + roundTripNanos() ? 1 : 0;
+        for (int i = 0; i < MAX_REQUESTS; i++) {
+            recent = Math.max(recent, nowNanos - busyNanos[i] < maxWaitNanos + roundTripNanos() ? bursts[i] : 0);
         }
         long usable = roundTripNanos() / gapNanos() + SPARE_REQUESTS;
         return (int) Math.min(Math.min(usable, MAX_REQUESTS), 2L * recent + 2);

@@ -73,6 +73,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
     private FollowerStream stream;
     private FollowerPositions positions;
     private StreamWindow window;
+    private Packing packing;
 
     public StreamingEndPoint(String logPrefix, StreamConnection connection, FetchSessionHandler session,
                              KafkaConfig config, ReplicaManager replicas, ReplicaQuota quota,
@@ -105,12 +106,13 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
     @Override
     public ResultWithPartitions<Optional<ReplicaFetch>> buildFetch(
         Map<TopicPartition, PartitionFetchState> partitions) {
+        connection.recycleBuffers(); // Each round of the fetcher thread begins here, so its appends are over.
         boolean reviewed = review(partitions.keySet());
         if (relays != null) {
             relays.review(partitions.keySet(), reviewed);
         }
         if (connection.isStreaming()) {
-            Set<TopicPartition> offline = positions.update(partitions, reviewed);
+            Set<TopicPartition> offline = positions.update(partitions, reviewed, System.nanoTime());
             if (!wanted || stream.positions().isEmpty()) {
                 end("no partition needs it, a disk is full, or streams are turned off", 0);
             } else if (window.roundTripNanos() < minRoundTripNanos / 2) {
@@ -178,6 +180,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         }
         Predicate<Rule> applies = rule -> partitions.stream().anyMatch(each -> rules.applies(rule, each.topic()));
         connection.receipts().sendWith(applies.test(Rule.EARLY_REMOVAL) ? () -> emptyFetch().build() : null);
+        connection.reuseBuffers(applies.test(Rule.RECEIVE_BUFFERS) ? BufferPool.shared() : null);
         // A stream sends records at once, which would ignore a minimum size and a full disk.
         wanted = applies.test(Rule.FETCH_STREAMS) && !lacksRoom() &&
             config.getBoolean(PipeliningConfigs.FETCH_STREAM_ENABLE) && config.replicaFetchMinBytes() <= 1;
@@ -215,6 +218,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
             log.info("Starting a fetch stream. The round trip to the leader is {} ms.",
                 TimeUnit.NANOSECONDS.toMillis(roundTrip));
             stream = new FollowerStream();
+            packing = new Packing();
             positions = new FollowerPositions(stream, replicas, quota, config.replicaFetchMaxBytes());
             long maxWaitNanos = TimeUnit.MILLISECONDS.toNanos(config.replicaFetchWaitMaxMs());
             window = new StreamWindow(roundTrip, maxWaitNanos, System.nanoTime());
@@ -230,11 +234,13 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
             if (relays != null) {
                 relays.offer(request.data());
             }
+            packing.pack(request.data());
             connection.send(request, config.replicaSocketTimeoutMs());
         }
         StreamConnection.Arrival arrival = connection.take();
         arrivedNanos = arrival.arrivedNanos();
         FetchResponse response = arrival.response();
+        packing.unpack(response.data());
         StreamFields.Response fields = StreamFields.Response.of(response.data());
         if (response.error() != Errors.NONE) {
             end("the leader returned " + response.error(), REVIEW_NANOS);
@@ -245,8 +251,10 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
             return Map.of();
         }
         Map<TopicPartition, FetchResponseData.PartitionData> accepted = stream.accept(response.data());
-        long withRecords = accepted.values().stream()
-            .filter(data -> FetchResponse.recordsSize(data) > 0 || Reference.in(data) != null).count();
+        int withRecords = 0;
+        for (FetchResponseData.PartitionData data : accepted.values()) {
+            withRecords += FetchResponse.recordsSize(data) > 0 || Reference.in(data) != null ? 1 : 0;
+        }
         long now = System.nanoTime();
         window.responded(now - arrival.sentNanos() - fields.heldNanos(), withRecords, now);
         return accepted;

@@ -20,6 +20,7 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledExecutorService;
@@ -38,6 +39,7 @@ final class WaitingFetches {
     private static final long MIN_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     /** While records flow, a response without any must leave this many requests for them. */
     private static final int RESERVED_REQUESTS = 2;
+    private static final StreamFields.Request MALFORMED = new StreamFields.Request(-1, 0);
 
     private record Waiting(long arrivedNanos, Consumer<FetchResponse> respond) {
     }
@@ -48,6 +50,7 @@ final class WaitingFetches {
     private final Time time;
     private final Consumer<WaitingFetches> onClose;
     private final Deque<Waiting> waiting = new ArrayDeque<>();
+    private final Packing packing = new Packing();
     private long nextSequence;
     private long maxWaitNanos;
     private long gapNanos;
@@ -81,6 +84,16 @@ final class WaitingFetches {
 
     static FetchResponse error(Errors error) {
         return FetchResponse.of(error, 0, FetchMetadata.INVALID_SESSION_ID, new LinkedHashMap<>(), List.of());
+    }
+
+    Packing packing() {
+        return packing;
+    }
+
+    /** Restores a request of this stream, and returns its fields. A malformed one closes the stream. */
+    StreamFields.Request unpack(FetchRequest request) {
+        guarded(() -> packing.unpack(request.data()));
+        return Objects.requireNonNullElse(StreamFields.Request.of(request.data()), MALFORMED);
     }
 
     /**
@@ -248,7 +261,10 @@ final class WaitingFetches {
         long now = time.nanoseconds();
         new StreamFields.Response(now - waiting.getFirst().arrivedNanos()).into(response.data());
         // Responding can replace the records by references.
-        boolean hasRecords = partitions.values().stream().anyMatch(data -> FetchResponse.recordsSize(data) > 0);
+        boolean hasRecords = false;
+        for (FetchResponseData.PartitionData data : partitions.values()) {
+            hasRecords |= FetchResponse.recordsSize(data) > 0;
+        }
         waiting.getFirst().respond().accept(response);
         waiting.removeFirst();
         if (!partitions.isEmpty()) {

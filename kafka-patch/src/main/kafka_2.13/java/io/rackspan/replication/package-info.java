@@ -17,6 +17,7 @@
  * </ol>
  * <p>A leader that does not stream sees an ordinary fetch without a session. Its response lacks the tagged field, and
  * the follower returns to ordinary fetches. Nothing is stored. {@code models/FetchStream.tla} models these rules.
+ * {@code Packing} shortens the messages on the wire, and restores them before any of these rules applies.
  *
  * <h2>Threads and locks</h2>
  * <p>The follower's classes belong to its fetcher thread. On the leader, the requests of a stream are handled one at a
