@@ -75,6 +75,14 @@ def test_text_and_numbers_arrive_unchanged(helm: Path, tmp_path: Path) -> None:
     assert settings["odd_name-x"] == ODD.replace("\\", "\\\\")  # as a properties file spells it
 
 
+def test_the_comment_of_two_sites_turns_the_relay_on(helm: Path, tmp_path: Path) -> None:
+    values = yaml.safe_load((CHART / "two-sites.yaml").read_text().replace("# settings:", "settings:"))
+    data = rendered(helm, values)["ConfigMap/kafka-node"]["data"]
+    own = {name: value for name, value in data.items() if "RELAY" in name}
+    assert Container(tmp_path).settings(**own)["replica.fetch.relay.enable"] == "true"
+    assert "KAFKA_SOCKET_CONNECTION_SETUP_TIMEOUT_MS" in data, "the chart's own settings were replaced"
+
+
 @pytest.mark.parametrize("values", [{}, EVERYTHING, TWO_SITES])
 def test_values_of_4_3_1_4_give_the_same_nodes(helm: Path, values: dict[str, Any], tmp_path: Path) -> None:
     """Also with that release's defaults, which `helm upgrade --reuse-values` keeps."""

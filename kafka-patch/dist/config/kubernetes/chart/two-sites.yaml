@@ -5,3 +5,5 @@ zones:
 controllers:
   zones: [zone-a, zone-b, zone-c]
 replicationFactor: 4
+# This sends each record between the sites once instead of twice. See docs/operations/two-sites.md.
+# settings: {replica.fetch.relay.enable: true}
