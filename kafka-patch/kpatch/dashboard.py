@@ -67,6 +67,8 @@ _NODES = f"sum by (rack) (up{{{_RACKS}}}) or 0 * group by (rack) (last_over_time
 _ISR_RACKS = f"max by (topic, partition) ({_partition('IsrRackCount')} or 0 * {_partition('UnderMinRackIsr')})"
 # A node at level 0 has no series for rackspan.version.
 _LEVELS = f"{_level('rackspanVersion')} or ignoring (feature) 0 * {_level('metadataVersion')}"
+_RACK_BYTES = _rate("server_ReplicaManager_RackBytesInPerSec")
+_FALLBACKS = f"kafka_server_ReplicaManager_RelayFallbacksPerSec_total{{{_RACKS}}}"
 _PANELS = (
     _Panel(
         "Partitions rejecting writes", "Partitions with too few in-sync racks or replicas.", "short",
@@ -165,6 +167,16 @@ _PANELS = (
     _Panel(
         "Read-ahead", "Produce requests that did not block their connection while they waited (level 3).", "reqps",
         ((f"sum by (rack) ({_rate('server_ReplicaManager_ProduceReadAheadsPerSec')})", "leaders in {{rack}}"),),
+    ),
+    _Panel(
+        "Replication by pair of racks",
+        "Bytes of records that followers received. Copies from a relay count within its rack.", "Bps",
+        ((f"sum by (from_rack, to_rack) ({_RACK_BYTES})", "{{from_rack}} to {{to_rack}}"),),
+    ),
+    _Panel(
+        "Relay fallbacks",
+        "Returns from a relay to the leader in 15 minutes. There is no data until the relay is turned on.", "short",
+        ((f"sum by (rack, reason) (increase({_FALLBACKS}[15m]))", "{{reason}} in {{rack}}"),),
     ),
 )  # fmt: skip
 

@@ -26,13 +26,20 @@ SCRAPE = "2s"
 SHORTER = 60
 _SECONDS = {"s": 1, "m": 60, "h": 3600}
 _LEAST = 5  # seconds; a rate needs two samples
+# They exist only on a broker that has copied records, and on one that has had the relay on.
+_FOLLOWER_METERS = re.compile("RackBytesInPerSec|RelayFallbacksPerSec")
 
 Test = Callable[..., Any]
 
 
+def has_prometheus() -> bool:
+    """True if Prometheus is installed, or has to be, as in CI."""
+    return bool(shutil.which("prometheus") or os.environ.get("CI"))
+
+
 def needs_prometheus(test: Test) -> Test:
     """Marks a test that runs Prometheus: skipped where it is not installed, but not in CI."""
-    skipped: Test = test if shutil.which("prometheus") or os.environ.get("CI") else ignore(test)
+    skipped: Test = test if has_prometheus() else ignore(test)
     return skipped
 
 
@@ -113,9 +120,11 @@ class Prometheus:
 
         wait_for(f"{expression} to be {wanted}", same, seconds, every=0.5)
 
-    def wait_panels(self, seconds: float = 60) -> None:
-        """Waits until every panel of the dashboard has data. Raises WaitTimeout."""
-        self._wait_data("every panel", self.panels(), seconds)
+    def wait_panels(self, seconds: float = 60, *, of_followers: bool = False) -> None:
+        """Waits until the panels of the followers' meters have data, or else all other panels. Raises WaitTimeout."""
+        chosen = [query for query in self.panels() if bool(_FOLLOWER_METERS.search(query)) == of_followers]
+        assert chosen, "the dashboard has no such panel"
+        self._wait_data("every panel", chosen, seconds)
 
     def wait_lowercase_names(self, seconds: float = 60) -> None:
         """Waits until every lower-case name of the exporter and the recording rules has data. Raises WaitTimeout."""
