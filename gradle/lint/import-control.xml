@@ -27,6 +27,9 @@
     <subpackage name="inspect">
         <allow pkg="io\.rackspan\.tools\.racks\.(common|connect|quorum|degrade|move|inspect)" regex="true"/>
     </subpackage>
+    <subpackage name="traffic">
+        <allow pkg="io\.rackspan\.tools\.racks\.(common|connect|move|traffic)" regex="true"/>
+    </subpackage>
     <subpackage name="roll">
         <allow pkg="io\.rackspan\.tools\.racks\.(common|connect|drain|inspect|roll)" regex="true"/>
     </subpackage>

@@ -51,6 +51,7 @@ class Permissions(RackTest):
         state = ("--state-file", str(self.folder / "drain.json"), "--wait", "60")
         for user, *command in (
             ("status", "status"),
+            ("status", "traffic", "--for", "1s"),
             ("verify", "verify"),
             ("recover", "recover", "--elect", "--accept-data-loss"),
             ("preflight", "preflight", "--level", "2"),
@@ -70,6 +71,8 @@ class Permissions(RackTest):
         assert (status["unreadableTopics"], status["mayHideTopics"]) == (["public", "secret"], False), status
         verified = self.document(TEAM, 3, "verify")
         assert (verified["partitions"], verified["unreadableTopics"]) == (1, ["public", "secret"]), verified
+        traffic = self.document(TEAM, 3, "traffic", "--for", "1s")
+        assert [topic["topic"] for topic in traffic["topics"]] == ["orders"], traffic
         self.ask(TEAM, 0, "ledger", "orders")
         assert "No leader was elected" in self.ask(TEAM, 3, "recover", "--elect", "--accept-data-loss")
         assert "Nothing was removed" in self.ask(TEAM, 3, "preflight", "--level", "0", "--remove")

@@ -20,6 +20,7 @@ acks_short:
     - ../../monitoring/alerts_test.py  # harness/tests/distribution/test_alerts.py
     - ../../sanity/networks_test.py  # harness/tests/network/test_netns_cluster.py
     - ../../security/secured_test.py  # harness/tests/tools/test_every_script.py
+    - ../../sites/traffic_test.py  # TrafficTest and RelaysTest, of JUnit
     - ../../third_party_clients/duplicates_test.py  # acks/exactly_once_test
     - ../../third_party_clients/fenced_leader_test.py  # LeaderHintsTest, of JUnit
     - ../../third_party_clients/lowered_minimum_test.py  # RejectedBatchesTest, of JUnit

@@ -24,6 +24,7 @@ import io.rackspan.tools.racks.move.ReplaceRackVerb;
 import io.rackspan.tools.racks.preflight.PreflightVerb;
 import io.rackspan.tools.racks.recover.RecoverVerb;
 import io.rackspan.tools.racks.roll.RollVerb;
+import io.rackspan.tools.racks.traffic.TrafficVerb;
 import io.rackspan.tools.racks.verify.VerifyVerb;
 
 import org.apache.kafka.clients.NetworkClient;
@@ -66,6 +67,7 @@ public final class RacksCommand {
         new RebalanceVerb(),
         new ReplaceRackVerb(),
         new AuditVerb(),
+        new TrafficVerb(),
         new VerifyVerb(),
         new PreflightVerb(),
         new DegradeVerb(),

@@ -9,6 +9,7 @@ import org.apache.kafka.clients.admin.ReplicaInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
 
+import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.ReserveConfigs;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.Verdict;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.Map;
-import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 import static io.rackspan.common.ReserveConfigs.RESERVE_BYTES;
 import static io.rackspan.common.ReserveConfigs.RESERVE_ENABLE;
@@ -33,13 +34,18 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 final class PlannedReservesTest {
 
     private static final long MB = 1_000_000;
-    private static final Config DEFAULTS = config(Map.of(), UnaryOperator.identity());
+    private static final Config DEFAULTS = config(Map.of());
 
-    private static Config config(Map<String, String> set, UnaryOperator<String> documentation) {
-        return new Config(ReserveConfigs.CONFIG_DEF.configKeys().values().stream().map(key -> new ConfigEntry(key.name,
-            set.getOrDefault(key.name, key.defaultValue.toString()),
-            set.containsKey(key.name) ? ConfigSource.STATIC_BROKER_CONFIG : ConfigSource.DEFAULT_CONFIG, false, false,
-            List.of(), ConfigEntry.ConfigType.UNKNOWN, documentation.apply(key.documentation))).toList());
+    /** A broker of the current build, which has the relay's setting. */
+    private static Config config(Map<String, String> set) {
+        return formerConfig(set, new ConfigEntry(PipeliningConfigs.RELAY_ENABLE, "false"));
+    }
+
+    private static Config formerConfig(Map<String, String> set, ConfigEntry... more) {
+        return new Config(Stream.concat(Stream.of(more), ReserveConfigs.CONFIG_DEF.configKeys().values().stream()
+            .map(key -> new ConfigEntry(key.name, set.getOrDefault(key.name, key.defaultValue.toString()),
+                set.containsKey(key.name) ? ConfigSource.STATIC_BROKER_CONFIG : ConfigSource.DEFAULT_CONFIG, false,
+                false, List.of(), ConfigEntry.ConfigType.UNKNOWN, null))).toList());
     }
 
     private static LogDirDescription directory(long freeMb, long storedMb) {
@@ -87,7 +93,7 @@ final class PlannedReservesTest {
     void directoriesThatWouldTakeWritesAreNotReported() {
         assertEquals(PlannedReserves.NONE, reserves(DEFAULTS, 900, 0));
         assertEquals(PlannedReserves.NONE, reserves(DEFAULTS, 3000, 80_000));
-        assertEquals(PlannedReserves.NONE, reserves(config(Map.of(RESERVE_ENABLE, "false"), text -> text), 1, 5000));
+        assertEquals(PlannedReserves.NONE, reserves(config(Map.of(RESERVE_ENABLE, "false")), 1, 5000));
         assertEquals(PlannedReserves.NONE, reserves(new Config(List.of()), 1, 5000));
         assertEquals(PlannedReserves.NONE, reserves(DEFAULTS, 1, 5000).holding(List.of("other")));
         assertEquals(List.of(), PlannedReserves.lowOn(1, DEFAULTS,
@@ -96,10 +102,9 @@ final class PlannedReservesTest {
 
     @Test
     void reserveHasItsFullSizeIfItIsSetAndOnTheFormerBuild() {
-        Config former = config(Map.of(),
-            text -> "The size of the reserve, unless <code>log.dir.reserve.percent</code> gives a smaller one.");
-        for (Config config : List.of(former, config(Map.of(RESERVE_BYTES, "1073741824"), text -> text),
-                config(Map.of(RESERVE_PERCENT, "2"), text -> text))) {
+        Config withUnknownSetting = formerConfig(Map.of(), new ConfigEntry(PipeliningConfigs.RELAY_ENABLE, null));
+        for (Config config : List.of(formerConfig(Map.of()), withUnknownSetting,
+                config(Map.of(RESERVE_BYTES, "1073741824")), config(Map.of(RESERVE_PERCENT, "2")))) {
             assertEquals(1, reserves(config, 900, 0).full().size());
         }
     }

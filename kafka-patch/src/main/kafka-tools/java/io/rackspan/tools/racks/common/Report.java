@@ -20,6 +20,7 @@ public final class Report {
 
     private static final int NAMES_SHOWN = 3;
     private static final int NAMES_WIDTH = 116;
+    private static final List<String> UNITS = List.of("kB", "MB", "GB", "TB", "PB");
 
     private record Finding(String noun, String text) { }
 
@@ -193,5 +194,12 @@ public final class Report {
     /** A number of bytes, such as "1.5 MB". */
     public static String size(long bytes) {
         return String.format(Locale.ROOT, "%.1f MB", bytes / 1e6);
+    }
+
+    /** A number of bytes in the unit that suits it, such as "1.5 GB". */
+    public static String scaledSize(long bytes) {
+        int unit = Math.min(UNITS.size(), (Long.toString(bytes).length() - 1) / 3);
+        return unit == 0 ? bytes + " B"
+            : String.format(Locale.ROOT, "%.1f %s", bytes / Math.pow(1000, unit), UNITS.get(unit - 1));
     }
 }

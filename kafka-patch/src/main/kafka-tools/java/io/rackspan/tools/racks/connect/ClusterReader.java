@@ -80,16 +80,22 @@ public final class ClusterReader {
      * @param nowMs      the time of the active controller
      * @param denied     the listed topics that the user may not read, which the view lacks; see {@link AccessCheck} for those that are not listed
      * @param readOnly   the topics of the view whose settings the user may not change
+     * @param compacted  the topics of the view that are compacted
      */
     public record Snapshot(ClusterView view, List<String> unenforced, Reach reach, Map<TopicPartition, List<Integer>> targets,
-                           Config clusterDefaults, long nowMs, Set<String> denied, Set<String> readOnly) {
+                           Config clusterDefaults, long nowMs, Set<String> denied, Set<String> readOnly, Set<String> compacted) {
+
+        public Snapshot(ClusterView view, List<String> unenforced, Reach reach, Map<TopicPartition, List<Integer>> targets,
+                        Config clusterDefaults, long nowMs, Set<String> denied, Set<String> readOnly) {
+            this(view, unenforced, reach, targets, clusterDefaults, nowMs, denied, readOnly, Set.of());
+        }
 
         public Set<TopicPartition> reassigning() {
             return targets.keySet();
         }
 
         public Snapshot with(Reach other) {
-            return new Snapshot(view, unenforced, other, targets, clusterDefaults, nowMs, denied, readOnly);
+            return new Snapshot(view, unenforced, other, targets, clusterDefaults, nowMs, denied, readOnly, compacted);
         }
     }
 
@@ -144,7 +150,15 @@ public final class ClusterReader {
         awaitFresh(quorum, Stream.concat(Stream.of(gateway), responding).map(Node::id).distinct().toList());
         return new Snapshot(new ClusterView(level, elr, brokers, defaults, topics, voters(quorum, brokers)), unenforced,
             new Reach(ids(own.silent()), ids(own.cutOff())), targets(moves), clusterDefaults,
-            now(quorum).orElseThrow(), denied, topics.keySet().stream().filter(name -> isReadOnly(described.get(name))).collect(Collectors.toSet()));
+            now(quorum).orElseThrow(), denied, topics.keySet().stream().filter(name -> isReadOnly(described.get(name))).collect(Collectors.toSet()),
+            compacted(configs));
+    }
+
+    private static Set<String> compacted(Map<ConfigResource, Config> configs) {
+        return configs.keySet().stream().filter(topic -> {
+            ConfigEntry policy = configs.get(topic).get(TopicConfig.CLEANUP_POLICY_CONFIG);
+            return policy != null && String.valueOf(policy.value()).contains(TopicConfig.CLEANUP_POLICY_COMPACT);
+        }).map(ConfigResource::name).collect(Collectors.toSet());
     }
 
     private static Map<TopicPartition, List<Integer>> targets(Map<TopicPartition, PartitionReassignment> moves) {

@@ -14,7 +14,7 @@ import io.rackspan.failover.SlowDirectory;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.Report;
-import io.rackspan.tools.racks.move.Volume;
+import io.rackspan.tools.racks.connect.SharedVolumes;
 
 import java.util.Comparator;
 import java.util.HashMap;
@@ -66,7 +66,7 @@ record DiskWarnings(List<BadDirectory> bad, List<LowSpace> low, List<SlowDirecto
             try {
                 LogDirDescription directory = responses.get(space.broker()).get().get(space.path());
                 if (directory != null && directory.error() == null) {
-                    sizes.put(space, Volume.storedBytes(directory));
+                    sizes.put(space, SharedVolumes.storedBytes(directory));
                 }
             } catch (ExecutionException e) {
                 continue; // The warning is still true without the size, and gives the general advice.

@@ -21,9 +21,16 @@ import java.util.TreeSet;
  * @param running the target of each running reassignment
  * @param drained the brokers that should lead nothing
  * @param storage the log directories of the running brokers
+ * @param relays  decides which copies cross between racks
  */
 public record Inventory(ClusterView view, Map<TopicPartition, List<Integer>> running, Set<Integer> drained,
-                        Map<Integer, Storage> storage) {
+                        Map<Integer, Storage> storage, Relays relays) {
+
+    /** A cluster whose brokers have no relay. */
+    public Inventory(ClusterView view, Map<TopicPartition, List<Integer>> running, Set<Integer> drained,
+                     Map<Integer, Storage> storage) {
+        this(view, running, drained, storage, Relays.NONE);
+    }
 
     /** Whether a broker takes new replicas. */
     public enum State {

@@ -12,6 +12,7 @@ import io.rackspan.tools.racks.move.Inventory.State;
 import io.rackspan.tools.racks.move.Inventory.Storage;
 
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.DescribeLogDirsOptions;
 import org.apache.kafka.clients.admin.LogDirDescription;
@@ -35,23 +36,21 @@ public final class InventoryReader {
     public static Inventory read(Invocation call) throws ExecutionException, InterruptedException, UsageException {
         ClusterReader.Snapshot snapshot = call.snapshot();
         ClusterView view = call.located(snapshot.view());
-        return new Inventory(view, snapshot.targets(), DrainMarks.in(snapshot.clusterDefaults()),
-            storage(call.admin(), view, snapshot.reach().silent()));
-    }
-
-    private static Map<Integer, Storage> storage(Admin admin, ClusterView view, List<Integer> silent)
-            throws ExecutionException, InterruptedException {
+        Admin admin = call.admin();
+        List<Integer> silent = snapshot.reach().silent();
+        Map<Integer, Config> settings = new HashMap<>();
         Map<Integer, Storage> found = new HashMap<>();
         silent.forEach(broker -> found.put(broker, Storage.SILENT));
         List<Integer> asked = view.brokers().keySet().stream().filter(id -> view.isAlive(id) && !silent.contains(id))
             .toList();
         var responses = admin.describeLogDirs(asked, new DescribeLogDirsOptions().timeoutMs(TIMEOUT_MS)).descriptions();
         var configs = admin.describeConfigs(asked.stream().map(InventoryReader::resource).toList(),
-            new DescribeConfigsOptions().includeDocumentation(true).timeoutMs(TIMEOUT_MS)).values();
+            new DescribeConfigsOptions().timeoutMs(TIMEOUT_MS)).values();
         for (int broker : asked) {
             try {
-                ReserveRule rule = BrokerReserve.rule(configs.get(resource(broker)).get());
-                found.put(broker, storage(responses.get(broker).get(), rule));
+                Config config = configs.get(resource(broker)).get();
+                settings.put(broker, config);
+                found.put(broker, storage(responses.get(broker).get(), BrokerReserve.rule(config)));
             } catch (ExecutionException e) {
                 if (!(e.getCause() instanceof RetriableException)) {
                     throw e;
@@ -59,7 +58,8 @@ public final class InventoryReader {
                 found.put(broker, Storage.SILENT);
             }
         }
-        return found;
+        return new Inventory(view, snapshot.targets(), DrainMarks.in(snapshot.clusterDefaults()), found,
+            Relays.of(settings, snapshot.compacted()));
     }
 
     static Storage storage(Map<String, LogDirDescription> directories, ReserveRule rule) {

@@ -47,11 +47,6 @@ public record Move(String topic, int partition, List<Integer> before, List<Integ
         return racks.size();
     }
 
-    /** The number of copies that cross between racks, because every new replica fetches from the leader. */
-    long copiesOutsideRackOf(ClusterView view, int leader) {
-        return added().stream().filter(broker -> !view.rackOf(broker).equals(view.rackOf(leader))).count();
-    }
-
     /** The number of racks that are in sync when the move ends, if this is the ISR now. */
     int inSyncSpan(ClusterView view, List<Integer> isr) {
         return view.span(after.stream().filter(each -> isr.contains(each) || !before.contains(each)).toList());

@@ -88,17 +88,21 @@ final class Preview {
         return Progress.bytes(inventory, moves);
     }
 
-    private long bytesBetweenRacks() {
+    /** A replica that is leaving stays in the ISR until the move ends, so it can still be a relay. */
+    private long bytesBetweenRacks(Relays relays) {
         return moves.stream().mapToLong(move -> inventory.size(move.id(), move.before())
-            * move.copiesOutsideRackOf(inventory.view(), inventory.partition(move.id()).leader())).sum();
+            * move.added().stream().filter(broker -> relays.crosses(inventory, move.id(), broker)).count()).sum();
     }
 
     /** @param rate the bytes per second of each broker, or null */
     List<String> sentences(Long rate) {
         long copies = moves.stream().mapToLong(Move::copies).sum();
         long reordered = moves.stream().filter(move -> move.copies() == 0).count();
-        String cost = "The plan copies " + Report.count(copies, "replica") + " with " + Progress.size(bytes())
-            + ", of which " + Progress.size(bytesBetweenRacks()) + " cross between racks."
+        long crossing = bytesBetweenRacks(inventory.relays());
+        long withRelay = bytesBetweenRacks(inventory.relays().enabled());
+        String cost = "The plan copies " + Report.count(copies, "replica") + " with " + Report.scaledSize(bytes())
+            + ", of which " + Report.scaledSize(crossing) + " cross between racks"
+            + (withRelay < crossing ? " (" + Report.scaledSize(withRelay) + " with " + Relays.SETTING + "=true)." : ".")
             + (reordered == 0 ? "" : " " + Report.count(reordered, "partition") + " only get another leader.")
             + (rate == null || copies == 0 ? "" : " It takes at least "
             + Progress.time(Progress.seconds(Progress.missing(inventory, moves), rate)) + ".");
@@ -134,7 +138,7 @@ final class Preview {
     private static void addTable(Report report, List<Row> rows) {
         report.table(List.of("BROKER", "RACK", "BYTES", "REPLICAS", "PREFERRED-LEADERS"), rows.stream()
             .map(row -> List.<Object>of(row.broker, RackNames.list(List.of(row.rack)),
-                change(row, load -> Progress.size(load.bytes)), change(row, Load::replicas),
+                change(row, load -> Report.scaledSize(load.bytes)), change(row, Load::replicas),
                 change(row, Load::leaders))).toList());
     }
 
@@ -146,7 +150,8 @@ final class Preview {
     void addTo(Map<String, Object> document) {
         document.put("copies", moves.stream().mapToLong(Move::copies).sum());
         document.put("bytes", bytes());
-        document.put("bytesBetweenRacks", bytesBetweenRacks());
+        document.put("bytesBetweenRacks", bytesBetweenRacks(inventory.relays()));
+        document.put("bytesBetweenRacksWithRelay", bytesBetweenRacks(inventory.relays().enabled()));
         document.put("maxRackFailuresBefore", Summary.ofFailures(before.worst.availability(), before.worst.data()));
         document.put("maxRackFailures", Summary.ofFailures(after.worst.availability(), after.worst.data()));
         document.put("loads", rows);

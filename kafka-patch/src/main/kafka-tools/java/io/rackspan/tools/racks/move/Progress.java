@@ -16,7 +16,6 @@ final class Progress {
     private static final long EVERY_MS = 5_000;
     private static final long UNCHANGED_EVERY_MS = 30_000;
     private static final long STALLED_MS = 60_000;
-    private static final List<String> UNITS = List.of("kB", "MB", "GB", "TB", "PB");
 
     private final Consumer<String> lines;
     private final long rate;
@@ -56,7 +55,7 @@ final class Progress {
             advancedMs = nowMs;
         }
         String line = "Moved " + done + " of " + Report.count(done + open.size(), "partition") + " and "
-            + size(total - left) + " of " + size(total) + ". "
+            + Report.scaledSize(total - left) + " of " + Report.scaledSize(total) + ". "
             + Objects.requireNonNullElse(stuck(nowMs, inventory, open), forecast(nowMs, left, seconds(missing, rate)));
         if (last == null || nowMs - lastMs >= (line.equals(last) ? UNCHANGED_EVERY_MS : EVERY_MS)) {
             lines.accept(line);
@@ -107,12 +106,5 @@ final class Progress {
     static String time(long seconds) {
         return seconds < 100 ? Math.max(1, seconds) + " s" : seconds < 6000 ? Math.round(seconds / 60.0) + " min"
             : String.format(Locale.ROOT, "%.1f h", seconds / 3600.0);
-    }
-
-    /** A number of bytes in the unit that suits it, such as "1.5 GB". */
-    static String size(long bytes) {
-        int unit = Math.min(UNITS.size(), (Long.toString(bytes).length() - 1) / 3);
-        return unit == 0 ? bytes + " B"
-            : String.format(Locale.ROOT, "%.1f %s", bytes / Math.pow(1000, unit), UNITS.get(unit - 1));
     }
 }

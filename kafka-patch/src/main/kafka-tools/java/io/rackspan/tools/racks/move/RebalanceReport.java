@@ -110,7 +110,7 @@ record RebalanceReport(Namespace options, Goal goal, Plan plan, Outcome outcome,
     private void addSpace(Report report) {
         Inventory inventory = outcome.last();
         outcome.shortages().forEach(each -> report.finding("volume", each.text(),
-            each.directory() + " of broker " + each.broker() + " lacks " + Progress.size(each.bytes())));
+            each.directory() + " of broker " + each.broker() + " lacks " + Report.scaledSize(each.bytes())));
         if (!outcome.shortages().isEmpty()) {
             report.next("Enlarge these volumes, or add brokers to their racks and run this command again.");
         }

@@ -2,16 +2,16 @@
 package io.rackspan.tools.racks.move;
 
 import io.rackspan.common.ReserveRule;
+import io.rackspan.tools.racks.connect.SharedVolumes;
 
 import org.apache.kafka.clients.admin.LogDirDescription;
-import org.apache.kafka.clients.admin.ReplicaInfo;
 import org.apache.kafka.common.TopicPartition;
 
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.NavigableMap;
 import java.util.stream.Collectors;
 
 /**
@@ -33,12 +33,6 @@ public record Volume(List<Directory> directories, long totalBytes, boolean isFul
     /** The rest of the free space is left for the records that are written meanwhile. */
     private static final double USABLE_SHARE = 0.9;
 
-    /** A newly formatted disk has more than this share free. */
-    private static final double BLANK_SHARE = 0.9;
-
-    /** The share of its logs that a broker may write between the measurements of two directories. */
-    private static final double DRIFT_SHARE = 0.001;
-
     /** Stands for an unknown size, and leaves room for sums. */
     private static final long UNLIMITED = Long.MAX_VALUE / 4;
 
@@ -51,35 +45,16 @@ public record Volume(List<Directory> directories, long totalBytes, boolean isFul
     }
 
     /**
-     * Groups the online directories of a broker.
+     * Groups the online directories of a broker. {@link Space#isClear} guards against a wrong guess.
      *
      * @param sizes the bytes of each of the broker's replicas
      */
     static List<Volume> of(Map<String, LogDirDescription> directories, Map<TopicPartition, Long> sizes,
                            ReserveRule rule) {
-        List<TreeMap<String, LogDirDescription>> groups = new ArrayList<>();
-        new TreeMap<>(directories).forEach((path, directory) -> {
-            if (directory.error() == null) {
-                groups.stream().filter(group -> areShared(group.firstEntry().getValue(), directory)).findFirst()
-                    .ifPresentOrElse(group -> group.put(path, directory),
-                        () -> groups.add(new TreeMap<>(Map.of(path, directory))));
-            }
-        });
-        return groups.stream().map(group -> measure(group, sizes, rule)).toList();
+        return SharedVolumes.group(directories).stream().map(group -> measure(group, sizes, rule)).toList();
     }
 
-    /**
-     * Kafka does not name the file system of a directory, so equal figures have to show it. New disks of one model have
-     * equal figures too. They count separately, and {@link Space#isClear} guards against a wrong guess.
-     */
-    private static boolean areShared(LogDirDescription one, LogDirDescription other) {
-        long total = one.totalBytes().orElse(0);
-        long stored = storedBytes(one) + storedBytes(other);
-        return total == other.totalBytes().orElse(0) && free(one) < BLANK_SHARE * total && stored <= total - free(one)
-            && Math.abs(free(one) - free(other)) <= DRIFT_SHARE * stored;
-    }
-
-    private static Volume measure(TreeMap<String, LogDirDescription> group, Map<TopicPartition, Long> sizes,
+    private static Volume measure(NavigableMap<String, LogDirDescription> group, Map<TopicPartition, Long> sizes,
                                   ReserveRule rule) {
         List<Directory> directories = new ArrayList<>();
         long stored = 0;
@@ -93,7 +68,7 @@ public record Volume(List<Directory> directories, long totalBytes, boolean isFul
                     own.put(replica.getKey(), replica.getValue().size());
                 }
             }
-            stored += storedBytes(entry.getValue());
+            stored += SharedVolumes.storedBytes(entry.getValue());
             directories.add(new Directory(entry.getKey(), isCordoned(entry.getValue()), own));
         }
         long total = group.firstEntry().getValue().totalBytes().orElse(0);
@@ -120,11 +95,6 @@ public record Volume(List<Directory> directories, long totalBytes, boolean isFul
 
     private static long free(LogDirDescription directory) {
         return Math.min(UNLIMITED, directory.usableBytes().orElse(UNLIMITED));
-    }
-
-    /** The size of all logs in a directory. */
-    public static long storedBytes(LogDirDescription directory) {
-        return directory.replicaInfos().values().stream().mapToLong(ReplicaInfo::size).sum();
     }
 
     /** Uses reflection, because this class is also built on Kafka 4.2, which has no cordons. */

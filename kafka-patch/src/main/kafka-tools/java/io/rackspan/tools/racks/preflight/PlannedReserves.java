@@ -4,9 +4,7 @@ package io.rackspan.tools.racks.preflight;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.DescribeConfigsOptions;
 import org.apache.kafka.clients.admin.LogDirDescription;
-import org.apache.kafka.clients.admin.ReplicaInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 
@@ -17,6 +15,7 @@ import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.Verdict;
 import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.connect.BrokerReserve;
+import io.rackspan.tools.racks.connect.SharedVolumes;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -35,9 +34,6 @@ import static io.rackspan.common.ReserveConfigs.RESERVE_PERCENT;
 record PlannedReserves(List<Directory> directories) {
 
     static final PlannedReserves NONE = new PlannedReserves(List.of());
-
-    /** A broker measures its directories one after the other, while it writes to them. */
-    private static final long SAME_FREE_BYTES = 16L << 20;
 
     /** @param storedBytes the size of the broker's logs on the directory's volume */
     record Directory(int broker, String path, long freeBytes, long reserveBytes, long storedBytes, long writableBytes,
@@ -66,8 +62,7 @@ record PlannedReserves(List<Directory> directories) {
     static PlannedReserves read(Admin admin, List<Integer> brokers) throws ExecutionException, InterruptedException {
         var described = admin.describeLogDirs(brokers).allDescriptions();
         Map<ConfigResource, Config> configs = admin.describeConfigs(
-            brokers.stream().map(PlannedReserves::resource).toList(),
-            new DescribeConfigsOptions().includeDocumentation(true)).all().get();
+            brokers.stream().map(PlannedReserves::resource).toList()).all().get();
         List<Directory> found = new ArrayList<>();
         for (int broker : brokers) {
             found.addAll(lowOn(broker, configs.get(resource(broker)), described.get().get(broker)));
@@ -89,24 +84,19 @@ record PlannedReserves(List<Directory> directories) {
         Map<String, LogDirDescription> measured = new TreeMap<>(described);
         measured.values().removeIf(each -> each.totalBytes().isEmpty() || each.usableBytes().isEmpty());
         List<Directory> found = new ArrayList<>();
-        measured.forEach((path, directory) -> {
-            long total = directory.totalBytes().getAsLong();
-            long free = directory.usableBytes().getAsLong();
-            long stored = storedBytes(measured.values(), total, free);
-            long reserve = rule.reserveBytes(total, stored);
-            if (free < 2 * reserve) {
-                found.add(new Directory(broker, path, free, reserve, stored, rule.writableBytes(total, free, stored),
-                    directory.replicaInfos().keySet()));
-            }
-        });
+        for (Map<String, LogDirDescription> volume : SharedVolumes.group(measured)) {
+            long stored = volume.values().stream().mapToLong(SharedVolumes::storedBytes).sum();
+            volume.forEach((path, directory) -> {
+                long total = directory.totalBytes().getAsLong();
+                long free = directory.usableBytes().getAsLong();
+                long reserve = rule.reserveBytes(total, stored);
+                if (free < 2 * reserve) {
+                    found.add(new Directory(broker, path, free, reserve, stored,
+                        rule.writableBytes(total, free, stored), directory.replicaInfos().keySet()));
+                }
+            });
+        }
         return found;
-    }
-
-    /** The response names no volumes, so directories with the same size and free space count as one. */
-    private static long storedBytes(Collection<LogDirDescription> directories, long totalBytes, long freeBytes) {
-        return directories.stream().filter(each -> each.totalBytes().getAsLong() == totalBytes
-                && Math.abs(each.usableBytes().getAsLong() - freeBytes) <= SAME_FREE_BYTES)
-            .flatMap(each -> each.replicaInfos().values().stream()).mapToLong(ReplicaInfo::size).sum();
     }
 
     /** The directories that hold one of these topics, or all if none is named. */
