@@ -130,11 +130,11 @@ final class ReadAheadTest {
     @Test
     void inputStaysInTheSocketUntilTheHandlerReadsAheadOrResponds() throws IOException {
         rest();
+        long before = server.readRequests();
         sendProduces(1, 3);
         Request first = server.expect(1);
-        long before = server.readRequests();
         server.expectNoRequest();
-        assertEquals(before + 4, server.readRequests(), "only the requests of expectNoRequest");
+        assertEquals(before + 1 + 4, server.readRequests(), "only the first request and those of expectNoRequest");
         handlers.readAhead(first);
         Request second = server.expect(2);
         server.respond(first);
