@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import threading
 import time
@@ -18,11 +17,10 @@ from harness.common.wait import Pending, wait_for
 from harness.spec.links import interface
 from system_tests.lib import outages, printed
 from system_tests.lib.base import RackTest
-from system_tests.lib.kafka_racks import TO_STOCK
+from system_tests.lib.kafka_racks import TO_STOCK, ask
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import SECONDS, TWO_SITES
 from system_tests.lib.prometheus import Prometheus, has_prometheus
-from system_tests.lib.site_operator import Operator
 
 SITES = ("a", "b")
 RECORD_BYTES, RECORDS_PER_SECOND = 20_000, 10  # of each partition
@@ -46,66 +44,48 @@ class Traffic(RackTest):
     sampled_s = 3600.0  # The router would count the metrics.
 
     @needs_networks
-    def test_reports_match_the_router(self) -> dict[str, tuple[float, float]]:
-        """Returns the reported and the actual bytes of each step."""
+    def test_reports_match_the_router(self) -> dict[str, Any]:
+        """Returns the reported and the counted bytes of each step."""
         spec = self.spec("a:1,b:3", backend="netns", profile="kafka-defaults", settings=SETTINGS)
         with self.racks(spec, outages.ALLOWED, shared=False) as kafka:
-            self.kafka, self.operator = kafka, Operator(kafka, "a1")
-            self.pairs: dict[str, tuple[float, float]] = {}
+            self.kafka = kafka
+            self.results: dict[str, Any] = {}
             for name, (assignment, settings) in TOPICS.items():
                 self.topics(kafka).create(name, assignment, **settings)
             with steady_load(kafka.bootstrap):
-                off = self.measure_traffic("relay off")
+                off = self.check_traffic("relay off")
                 printed.run(kafka.node("a1"), printed.page("two-sites.md", kafka.bootstrap), "relay.enable=true")
-                wait_for("records to be relayed", lambda: kafka.metric(RACK_BYTES, from_rack="b", to_rack="b"), SECONDS)
-                on = self.measure_traffic("relay on")
-            self.note("forecast with the relay", off["bytesPerSecond"]["withRelay"], on["bytesPerSecond"]["now"])
-            self.note("forecast without it", on["bytesPerSecond"]["withoutRelay"], off["bytesPerSecond"]["now"])
+                on = self.check_traffic("relay on")
+            assert off["relay"]["off"] == on["relay"]["on"] == [1, 2, 3, 4], (off, on)
+            assert is_near(off["bytesPerSecond"]["withRelay"], on["bytesPerSecond"]["now"]), (off, on)
+            assert is_near(on["bytesPerSecond"]["withoutRelay"], off["bytesPerSecond"]["now"]), (off, on)
+            assert [topic["topic"] for topic in on["topics"] if not topic["relayApplies"]] == ["one-rack"], on
+            assert kafka.metric(RACK_BYTES, from_rack="b", to_rack="b") > 0, "nothing was relayed"
 
             # Broker 3 is the relay of `one-follower` although it is leaving. A broker that is down is none.
-            leaving = self.measure_move("a running broker is emptied", 3)
+            leaving = self.check_move("a running broker is emptied", 3)
             kafka.kafka.stop("b3")
-            stopped = self.measure_move("a stopped broker is emptied", 4)
+            assert is_near(self.check_move("a stopped broker is emptied", 4), 2 * leaving), self.results
 
-            self.operator.expect(0, *TO_STOCK[1:], "--remove")  # The relay's setting does not prevent a rollback.
-            idle = self.ask("traffic", "--for", "1s")
+            kafka.tool(*TO_STOCK, "--remove", seconds=SECONDS)  # The relay's setting does not prevent a rollback.
+            _, idle = ask(kafka, "traffic", "--for", "1s")
+            assert not any(topic["relayApplies"] for topic in idle["topics"]), idle
+            assert (idle["bytesPerSecond"]["now"], idle["warnings"][0]["kind"]) == (0, "brokers-down"), idle
             if has_prometheus():
                 self.check_dashboard()
+        return self.results
 
-        assert all(is_near(*pair) for pair in self.pairs.values()), self.pairs
-        assert is_near(stopped, 2 * leaving), self.pairs
-        assert off["relay"]["off"] == on["relay"]["on"] == [1, 2, 3, 4], (off, on)
-        assert [topic["topic"] for topic in on["topics"] if not topic["relayApplies"]] == ["one-rack"], on
-        assert not any(topic["relayApplies"] for topic in idle["topics"]), idle
-        assert (idle["bytesPerSecond"]["now"], idle["warnings"][0]["kind"]) == (0, "brokers-down"), idle
-        return self.pairs
-
-    def ask(self, *command: str) -> dict[str, Any]:
-        """The document of a verb that must succeed."""
-        document: dict[str, Any] = json.loads(self.operator.expect(0, *command, "-o", "json"))
-        return document
-
-    def note(self, step: str, reported: float, actual: float) -> None:
-        """Keeps two figures that must be close."""
-        self.pairs[step] = (reported, actual)
-        self.logger.info("%s: %d reported, %d actual", step, reported, actual)
-
-    def measure_traffic(self, step: str) -> dict[str, Any]:
-        """Notes the rate of each direction, and returns the document."""
+    def check_traffic(self, step: str) -> dict[str, Any]:
+        """Compares the rate of each direction, and returns the document."""
         began, before = time.monotonic(), sent_by_sites()
-        report = self.ask("traffic", "--for", "15s")
+        code, report = ask(self.kafka, "traffic", "--for", "15s")
         seconds, after = time.monotonic() - began, sent_by_sites()
+        counted = {site: round((after[site] - before[site]) / seconds) for site in SITES}
         reported = {link["from"]: link["bytesPerSecond"]["now"] for link in report["links"]}
-        for site in SITES:
-            self.note(f"{step}, from {site}", reported[site], round((after[site] - before[site]) / seconds))
+        self.results[step] = {"reported": reported, "counted": counted}
+        self.logger.info("%s: %s", self.results[step], report)
+        assert code == 0 and all(is_near(reported[site], counted[site]) for site in SITES), (self.results, report)
         return report
-
-    def measure_move(self, step: str, broker: int) -> int:
-        """Empties a broker, notes the bytes that left site a, and returns those of the plan."""
-        before = sent_by_sites()["a"]
-        plan = self.ask("rebalance", "--empty", str(broker), "--throttle", "50000000")
-        self.note(step, plan["bytesBetweenRacks"], sent_by_sites()["a"] - before)
-        return int(plan["bytesBetweenRacks"])
 
     def check_dashboard(self) -> None:
         """The panels of the followers' meters have a series for each pair of racks."""
@@ -120,6 +100,16 @@ class Traffic(RackTest):
 
         wait_for("all pairs of racks", has_pairs, SECONDS, every=1)
         prometheus.end()
+
+    def check_move(self, step: str, broker: int) -> int:
+        """Empties a broker, compares the bytes that left site a with the plan, and returns the planned ones."""
+        before = sent_by_sites()["a"]
+        code, plan = ask(self.kafka, "rebalance", "--empty", str(broker), "--throttle", "50000000")
+        counted = sent_by_sites()["a"] - before
+        self.results[step] = {"copied": plan["bytes"], "reported": plan["bytesBetweenRacks"], "counted": counted}
+        self.logger.info("%s: %s", step, self.results[step])
+        assert code == 0 and is_near(plan["bytesBetweenRacks"], counted), (self.results, plan)
+        return int(plan["bytesBetweenRacks"])
 
 
 def is_near(value: float, expected: float) -> bool:
