@@ -55,6 +55,7 @@ def test_each_distribution_knows_its_own_settings() -> None:
         "produce.read.ahead.non.idempotent.enable",
         "replica.early.removal.enable",
         "replica.early.removal.lag.ms",
+        "replica.fetch.relay.enable",
         "replica.fetch.stream.enable",
         "replica.fetch.stream.min.rtt.ms",
         "broker.early.fencing.enable",
