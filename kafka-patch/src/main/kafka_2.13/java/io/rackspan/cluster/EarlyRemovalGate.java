@@ -9,6 +9,7 @@ import io.rackspan.cluster.WatchedFollower.Phase;
 import io.rackspan.common.Rule;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -351,11 +352,7 @@ public final class EarlyRemovalGate {
     /** The number of followers that are outside the ISR only because of early removal. */
     synchronized int removedCount() {
         updatePhases();
-        int count = 0;
-        for (WatchedFollower follower : followers) {
-            count += follower.phase() == Phase.REMOVED ? 1 : 0;
-        }
-        return count;
+        return (int) Arrays.stream(followers).filter(follower -> follower.phase() == Phase.REMOVED).count();
     }
 
     private void updatePhases() {
