@@ -15,6 +15,7 @@ from harness.admin.topics import Topics
 from harness.benchmark.changed_settings import buffer_kib
 from harness.benchmark.forecast import schedule_seconds
 from harness.benchmark.load_clients import LoadClients, priority
+from harness.benchmark.traffic import Traffic
 from harness.benchmark.tuner import Tuner
 from harness.benchmark.workload import Mode, Workload
 from harness.cluster.kafka_cluster import KafkaCluster
@@ -108,6 +109,12 @@ class ModeRun(ModeClients):
     def broker_pids(self) -> list[int]:
         """The brokers that run, without their controllers; none where they are not this machine's processes."""
         return self._pids_of("brokers") if self.is_here else []
+
+    def traffic(self) -> Traffic | None:
+        """A reading for all its clients; None where no router connects the racks."""
+        if self.cluster.backend.name != "netns":
+            return None
+        return Traffic.now(self.cluster, self.topic_names, sum(client.totals()["acked"] for client in self.clients))
 
     def _pids_of(self, nodes: str) -> list[int]:
         processes = [node.look()[0] for node in self.cluster.select(nodes)]

@@ -320,6 +320,7 @@ def _part(
     """Measures for so long; returns what was observed. `first` is what was observed at a ramp's first rate."""
     own = _on_own_cluster(mode_run)
     pids, brokers = (own.pids(), own.broker_pids()) if own else (None, [])
+    traffic = own.traffic() if own and data["part"] != "fault" else None
     before = CpuTicks.now(pids)
     begun_ns = run.event("phase", "block", "begin", data)
     begun = mode_run.client.begin(f"{data['block']}/{data['part']}")
@@ -337,6 +338,8 @@ def _part(
     rate, acked = acked_per_second(begun, ended), ended["acked"] - begun["acked"]
     observed |= {"acked": acked, "acked_per_s": round(rate, 1), "lag_p99_us": ended["lag_p99_us"]}
     observed["compression_rate"] = round(mode_run.client.compression_rate(), 4)
+    if own and traffic and (later := own.traffic()):
+        observed["bytes"] = traffic.until(later, own.replicas)
     if workload.ramp is not None:
         observed["p99_us"] = ended["p99_us"]
         observed["beyond"] = beyond(workload.ramp, workload.limits, data["rate"], observed, first or observed)

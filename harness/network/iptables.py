@@ -15,6 +15,11 @@ _PATH = f"{os.environ.get('PATH', os.defpath)}:/usr/sbin:/sbin"
 _TRIAL = "*filter\n-A FORWARD -i none -j NFQUEUE --queue-num 0 --queue-bypass\nCOMMIT\n"
 
 
+def environment(file: Path) -> dict[str, str]:
+    """The environment of the iptables programs, with a lock beside `file` that an ordinary user can take."""
+    return {"PATH": _PATH, "XTABLES_LOCKFILE": f"{file}.lock"}
+
+
 class PacketFilter:
     """Sets the filter of this process' network; `file` holds what was set last.
 
@@ -45,7 +50,6 @@ class PacketFilter:
     def start(self, text: str) -> subprocess.Popen[str]:
         """Starts replacing the filter, which the kernel then does at one moment."""
         write_aside(self._file, text)
-        environment = {"PATH": _PATH, "XTABLES_LOCKFILE": f"{self._file}.lock"}
         with self._file.open() as source:
             return subprocess.Popen(
                 [self.program],
@@ -53,5 +57,5 @@ class PacketFilter:
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.PIPE,
                 text=True,
-                env=environment,
+                env=environment(self._file),
             )

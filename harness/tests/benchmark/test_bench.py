@@ -251,7 +251,9 @@ def test_the_main_job_pauses_a_follower_where_delays_are_not_held(
 
 @pytest.mark.cluster
 @pytest.mark.variant
-def test_a_link_without_delay_is_not_measured_and_idle_partitions_exist(home: Path, tmp_path: Path) -> None:
+def test_a_link_without_delay_is_not_measured_idle_partitions_exist_and_bytes_are_counted(
+    home: Path, tmp_path: Path
+) -> None:
     if skip_reason := attempt().skip_reason:
         pytest.skip(f"this machine cannot have networks: {skip_reason}")
     change = {
@@ -271,3 +273,9 @@ def test_a_link_without_delay_is_not_measured_and_idle_partitions_exist(home: Pa
     run = run_bench(tmp_path / "runs", workload.checked(SMALL | change, "a test"), progress=Watching())
     assert not any("rtt" in event["data"] for event in run_folder.read_events(run))
     assert folders == {"all.idle-0", "all.idle-1", "all.idle-2"}
+    ends = [e["data"] for e in run_folder.read_events(run) if (e["name"], e["state"]) == ("block", "end")]
+    assert len(ends) == 2 and all(end["bytes"]["replicas"] == 3 for end in ends)
+    counted = next(end["bytes"] for end in ends if end["producer"] == "all")
+    # Records that were in flight at the start of the block are counted without their bytes.
+    least = 200 * counted["records"] / 2
+    assert least > 0 and min(counted["into_racks"]["b"], counted["into_racks"]["c"], counted["on_disk"] / 3) > least

@@ -10,7 +10,7 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from spark_analysis.report.benchmark import conditions, knee, processor_time, verdicts
+from spark_analysis.report.benchmark import conditions, knee, processor_time, traffic, verdicts
 from spark_analysis.report.benchmark.blocks import (
     FAULT,
     QUIET,
@@ -95,6 +95,7 @@ def section(raw: Raw) -> Section:
         "invalid": [b for b in found if b["invalid"]],
         "noisy": noisy,
         "compression": conditions.compression(raw.events, spec["modes"]),
+        "traffic": traffic.traffic(raw.events, spec["modes"]),
         "selected": counted(selection),
         "plan": plan,
         "cpu_busy": median(busy) if busy else None,
