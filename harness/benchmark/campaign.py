@@ -19,7 +19,7 @@ from harness.common.validation import Strict, unknown, validated
 from harness.spec.cluster_spec import Name
 from yaml_input.located import overlaid, place_of
 
-Section = Literal["no-delay", "ordinary", "curves", "transactions", "failover"]
+Section = Literal["no-delay", "ordinary", "curves", "transactions", "failover", "price", "relay", "headline"]
 
 
 class Part(Strict):
@@ -30,7 +30,9 @@ class Part(Strict):
         description="outage: measures rejected writes and when they resume; site-loss: counts lost records; "
         "scorecard: compares ordinary loads and failovers with stock Kafka",
     )
-    sections: list[Section] = Field(default_factory=list, description="the sections of a scorecard; default: all")
+    sections: list[Section] = Field(
+        default_factory=list, description="the sections of a scorecard; default: all but headline"
+    )
     workload: str = Field("", description="a shipped workload, or a path relative to the campaign's folder")
     modes: list[str] = Field(default_factory=list, description="the modes to run; default: all")
     times: int = Field(1, ge=1, le=1000, description="number of trials, each on a new cluster")
@@ -44,6 +46,8 @@ class Part(Strict):
             raise ValueError("give either `workload`, optionally with `modes` and `change`, or `scenario` alone")
         if self.sections and self.scenario != "scorecard":
             raise ValueError("only the scenario scorecard has `sections`")
+        if "headline" in self.sections and len(set(self.sections)) > 1:
+            raise ValueError("the section headline repeats loads of the others, so it needs a part of its own")
         return self
 
 
@@ -83,7 +87,7 @@ class Scorecard:
     rounds: int = 6
     seconds: float = 2
     warmup: float = 60
-    sections: tuple[Section, ...] = get_args(Section)
+    sections: tuple[Section, ...] = tuple(name for name in get_args(Section) if name != "headline")
     distribution: str = "rackspan"
 
     @property

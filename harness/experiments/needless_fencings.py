@@ -1,4 +1,4 @@
-"""Counts the brokers that are fenced because a node pauses, as for a garbage collection, and then continues."""
+"""Counts the fencings and leader moves that occur because a node pauses, as for a garbage collection."""
 
 from __future__ import annotations
 
@@ -21,6 +21,8 @@ from harness.recording.metadata_timeline import Record, records
 _TOPIC, _RATE = "orders", 100
 _WARM_UP_S, _AFTER_S, _WAIT_S = 4.0, 1.0, 180.0
 _FENCE = 1  # in a BrokerRegistrationChangeRecord
+_OF_PARTITIONS = ("PARTITION_RECORD", "PARTITION_CHANGE_RECORD")
+_NO_LEADER, _SAME_LEADER = -1, -2
 
 
 @dataclass(frozen=True)
@@ -38,10 +40,18 @@ class Pause:
 PAUSES = (*(Pause("brokers", s) for s in (0.4, 0.8, 1.6)), *(Pause("controller", s) for s in (0.8, 1.6)))
 
 
-def count_fencings(
+@dataclass(frozen=True)
+class FalseAlarms:
+    """By the label of each pause: the brokers that were fenced, and the times that a partition lost its leader."""
+
+    fencings: dict[str, int]
+    leader_moves: dict[str, int]
+
+
+def count_false_alarms(
     distribution: str, settings: Mapping[str, str], pauses: Sequence[Pause] = PAUSES, build: str | None = None
-) -> dict[str, int]:
-    """Returns the fencings by the label of each pause, on a new cluster under a light load. Raises RackspanError."""
+) -> FalseAlarms:
+    """Applies the pauses to a new cluster with six partitions under a light load. Raises RackspanError."""
     with (
         KafkaCluster.running(distant_spec(distribution, settings, build), seconds=_WAIT_S) as cluster,
         TemporaryDirectory(prefix="rackspan-pauses-") as folder,
@@ -54,8 +64,29 @@ def count_fencings(
             pause(_WARM_UP_S)
             cluster.wait_healthy(_WAIT_S)
             periods = {each.label: _apply(cluster, each) for each in pauses}
-        times = [record.t_ns for record in records(cluster) if _is_fencing(record)]
-    return {label: sum(begin <= t_ns < end for t_ns in times) for label, (begin, end) in periods.items()}
+        return false_alarms(records(cluster), periods)
+
+
+def false_alarms(log: Sequence[Record], periods: Mapping[str, tuple[int, int]]) -> FalseAlarms:
+    """Counts the records of the metadata log within each period."""
+
+    def by_period(times: Sequence[int]) -> dict[str, int]:
+        return {label: sum(begin <= t_ns < end for t_ns in times) for label, (begin, end) in periods.items()}
+
+    return FalseAlarms(by_period([each.t_ns for each in log if _is_fencing(each)]), by_period(_leader_moves(log)))
+
+
+def _leader_moves(log: Sequence[Record]) -> list[int]:
+    """A record can name the same leader again. A move through a time without a leader counts once."""
+    leaders: dict[tuple[str, int], int] = {}
+    times = []
+    for record in log:
+        if record.kind in _OF_PARTITIONS and (new := record.data.get("leader", _SAME_LEADER)) != _SAME_LEADER:
+            key = (record.data["topicId"], record.data["partitionId"])
+            if leaders.get(key, _NO_LEADER) not in (_NO_LEADER, new):
+                times.append(record.t_ns)
+            leaders[key] = new
+    return times
 
 
 def _apply(cluster: KafkaCluster, planned: Pause) -> tuple[int, int]:

@@ -149,6 +149,12 @@ def shape(plan: Plan, networks: Mapping[str, int], narrow: Mapping[str, str]) ->
             _limit(host, "eth0", rate)
 
 
+def limit_into_rack(plan: Plan, rack: str, bandwidth: str) -> None:
+    """Limits what this thread's router sends into a rack, but not the traffic within it. Raises OSError."""
+    with IPRoute() as router:
+        _limit(router, interface(list(plan.spec.racks), rack), bits(bandwidth))
+
+
 def _limit(routes: IPRoute, name: str, rate: int | None) -> None:
     """Limits the rate of what leaves an interface; None: no limit."""
     index = _index(routes, name)

@@ -1,8 +1,9 @@
-"""The scorecard's failover trials, and the needless fencings that are the price of short timeouts."""
+"""The scorecard's failover trials, and the false alarms that are the price of short timeouts."""
 
 from __future__ import annotations
 
 import math
+import time
 from dataclasses import asdict, dataclass, field
 from itertools import count
 
@@ -10,11 +11,11 @@ from harness.benchmark.campaign import Scorecard
 from harness.benchmark.search import Found, Settings, named
 from harness.common.progress import Progress
 from harness.experiments.failover_stalls import Stalls, stalls
-from harness.experiments.needless_fencings import PAUSES, count_fencings
+from harness.experiments.needless_fencings import PAUSES, count_false_alarms
 from harness.run_folder.run_folder import RunFolder
 from harness.scorecard.loads import RTT_MS
 from harness.scorecard.notes import record_sample, record_search, surviving
-from harness.scorecard.tuning import SESSIONS
+from harness.scorecard.tuning import BEST_SESSIONS, SESSIONS
 
 # Timeouts decide the stalls of stock Kafka, so they vary little.
 _ROUNDS_PER_TRIAL = {"rackspan": 1, "tuned": 3, "stock": 6}
@@ -34,16 +35,36 @@ class Failovers:
         variants: dict[str, Settings] = {"rackspan": {}, "stock": {}, "tuned": self._best_sessions()}
         for number in range(self.plan.rounds):
             for role, settings in variants.items():
-                if number % _ROUNDS_PER_TRIAL[role] == 0 and (found := self._trial(role, settings)):
-                    observed = {"rtt_ms": RTT_MS, "settings": settings, **asdict(found)}
-                    record_sample(self.run, "failover", role, number, observed)
+                if number % _ROUNDS_PER_TRIAL[role] == 0:
+                    self._recorded_trial(role, settings, number)
+        self._pause(variants)
+
+    def measure_known(self, deadline: float) -> None:
+        """One trial of each variant, without a search. Rackspan gets more while they end before the monotonic time."""
+        began = time.monotonic()
+        self._recorded_trial("rackspan", {}, 0)
+        trial_s = time.monotonic() - began
+        self._recorded_trial("stock", {}, 0)
+        for sessions in BEST_SESSIONS[-1:] if self.plan.is_smoke_test else BEST_SESSIONS:
+            if self._recorded_trial("tuned", sessions, 0):
+                break
+        self._pause({"rackspan": {}, "stock": {}, "tuned": sessions})
+        for number in range(1, math.ceil(self.plan.rounds / 2)):
+            if time.monotonic() + trial_s < deadline:
+                self._recorded_trial("rackspan", {}, number)
+
+    def _recorded_trial(self, role: str, settings: Settings, number: int) -> bool:
+        if found := self._trial(role, settings):
+            record_sample(self.run, "failover", role, number, {"rtt_ms": RTT_MS, "settings": settings, **asdict(found)})
+        return found is not None
+
+    def _pause(self, variants: dict[str, Settings]) -> None:
         for role, settings in variants.items():
             label = f"pauses of {role}"
             with surviving(self.run, self.progress, label, expected=bool(settings)), self.progress.step(label):
                 pauses = PAUSES[2:4] if self.plan.is_smoke_test else PAUSES
-                fencings = count_fencings(_distribution(role), settings, pauses, self._build(role))
-                observed = {"rtt_ms": RTT_MS, "settings": settings, "fencings": fencings}
-                record_sample(self.run, "pauses", role, 0, observed)
+                found = count_false_alarms(_distribution(role), settings, pauses, self._build(role))
+                record_sample(self.run, "pauses", role, 0, {"rtt_ms": RTT_MS, "settings": settings, **asdict(found)})
 
     def _build(self, role: str) -> str | None:
         return self.plan.distribution if role == "rackspan" else None

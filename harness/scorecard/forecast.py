@@ -2,20 +2,42 @@
 
 from __future__ import annotations
 
+from itertools import accumulate
+
 from harness.benchmark.campaign import Scorecard, Section
 
 # Seconds for starts and searches, the number of warm-ups, and for each round the fixed seconds and the blocks.
-_SECTIONS: dict[Section, tuple[float, float, float, float]] = {
-    "no-delay": (40, 16, 2, 6),
-    "ordinary": (310, 17, 16, 26),
-    "curves": (280, 1.3, 0, 0),
-    "transactions": (380, 16, 20, 40),
-    "failover": (300, 0, 113, 0),
+_Cost = tuple[float, float, float, float]
+# The failover ends with as many further trials as fit, which make up for an error of the forecast.
+HEADLINE: dict[str, _Cost] = {
+    "warm-up": (40, 2.6, 0, 0),
+    "0 and 2 ms": (20, 1.4, 3.5, 6.25),
+    "20 and 40 ms": (30, 1.8, 13, 14.5),
+    "transactions": (35, 0.3, 6, 0),
+    "relay": (50, 0.4, 8, 5.5),
+    "failover": (330, 0, 12, 0),
+}
+_SECTIONS: dict[Section, list[_Cost]] = {
+    "no-delay": [(40, 16, 2, 6)],
+    "ordinary": [(330, 20, 20, 32)],
+    "curves": [(340, 1.3, 0, 0)],
+    "transactions": [(400, 17, 26, 52)],
+    "failover": [(300, 0, 113, 0)],
+    "price": [(60, 15, 11, 23)],
+    "relay": [(50, 0.4, 16, 11)],
+    "headline": list(HEADLINE.values()),
 }
 
 
 def expected_seconds(plan: Scorecard) -> float:
-    return sum(
-        once + warm_ups * plan.warmup + plan.rounds * (fixed + blocks * plan.seconds)
-        for once, warm_ups, fixed, blocks in (_SECTIONS[name] for name in plan.sections)
-    )
+    return sum(_seconds(plan, cost) for name in plan.sections for cost in _SECTIONS[name])
+
+
+def headline_ends(plan: Scorecard) -> dict[str, float]:
+    """The seconds from the start of the headline section to the end of each of its parts."""
+    return dict(zip(HEADLINE, accumulate(_seconds(plan, cost) for cost in HEADLINE.values()), strict=True))
+
+
+def _seconds(plan: Scorecard, cost: _Cost) -> float:
+    once, warm_ups, fixed, blocks = cost
+    return once + warm_ups * plan.warmup + plan.rounds * (fixed + blocks * plan.seconds)

@@ -42,8 +42,12 @@ class Load:
     client: Literal["java", "librdkafka"] = "java"
     # The length of a block, as a multiple of the plan's.
     length: float = 1
-    # The longest wait for quiet JIT compilers, as a multiple of the plan's warm-up.
+    # The longest wait for steady brokers, as a multiple of the plan's warm-up.
     patience: float = 0
+    # The values are JSON events instead of random bytes.
+    compressible: bool = False
+    # The rate counts from the first send to the last response, because responses come in large lumps.
+    lumpy: bool = False
 
     def at_rate(self, rate: float) -> Load:
         return replace(self, produce=self.produce and replace(self.produce, rate=rate))
@@ -70,7 +74,26 @@ CURVE = Load("curve")
 LIMIT = Load("limit", stock_rtt_ms=0, patience=0.3)
 CONSUMER = Load("consumer", produce=replace(_PRODUCER, consume=True), stock_rtt_ms=0)
 NO_DELAY = Load("no-delay", rtt_ms=0, stock_rtt_ms=0, length=1.5, patience=2)
+PEAK_NO_DELAY = replace(PEAK, name="peak-no-delay").at_distance(0)
+NEAR = replace(ORDINARY, name="near").at_distance(2)
+EVENTS = Load(
+    "events",
+    Topic("events", 6, ROTATED[:1]),
+    replace(_PRODUCER, rate=400, properties={"compression.type": "lz4"}),
+    tuned_for="latency",
+    length=1.5,
+    patience=1,
+    compressible=True,
+).at_distance(40)
 IDLE = Load("idle", Topic("idle", 2000), produce=None)
+
+# On two sites with two brokers each. The first site has all leaders.
+_TWO_SITES = Topic("crossing", 6, ((1, 2, 3, 4), (2, 1, 4, 3)))
+CROSSING = Load("crossing", _TWO_SITES, replace(_PRODUCER, rate=2000), tuned_for="latency", patience=0.2)
+CROSSING_LIGHT = Load("crossing-light", _TWO_SITES, replace(_PRODUCER, rate=50))
+NARROW = Load(
+    "narrow", _TWO_SITES, replace(_PRODUCER, rate=1e6, unanswered_kib=2048), tuned_for="throughput", lumpy=True
+)
 
 TRANSACTION = Load("transaction", Topic("target", 3), None, 100, 100, "commits", jobs=1, length=1.5)
 MANY_JOBS = replace(TRANSACTION, name="many-jobs", jobs=24, length=2.5)

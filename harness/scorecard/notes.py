@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -37,7 +38,10 @@ def surviving(run: RunFolder, progress: Progress, what: str, *, expected: bool =
     """
     try:
         yield
-    except (RackspanError, KafkaException) as e:
-        text = f"{what}: {e.brief if isinstance(e, RackspanError) else e}"
+    except Exception as e:  # even a defect in one part must not cost an hour of other results
+        is_known = isinstance(e, RackspanError | KafkaException)
+        text = f"{what}: {e.brief if isinstance(e, RackspanError) else e if is_known else repr(e)}"
+        if not is_known:
+            progress.note(traceback.format_exc())
         progress.note(f"warning: {text}")
-        run.event("note", "failure", "point", {"text": text, "expected": expected})
+        run.event("note", "failure", "point", {"text": text, "expected": expected and is_known})

@@ -5,34 +5,33 @@ from __future__ import annotations
 import math
 import os
 import random
-import time
 from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import asdict, dataclass, field, replace
-from itertools import count
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from harness.benchmark.calm import wait_until_calm
 from harness.benchmark.campaign import Scorecard, Section
-from harness.benchmark.plan import order
-from harness.benchmark.search import Settings, best_of, named
+from harness.benchmark.search import Found, Settings, best_of, named
 from harness.common.progress import Progress
 from harness.run_folder.run_folder import RunFolder
 from harness.scorecard import loads, tuning
 from harness.scorecard.failovers import Failovers
+from harness.scorecard.grid import BLOCKS, Grid, Variant
 from harness.scorecard.loads import Load
 from harness.scorecard.notes import record_sample, record_search, surviving
-from harness.scorecard.side import Side, running_side
+from harness.scorecard.price import Headline, measure_price, undelayed_side
+from harness.scorecard.relay import measure_relay
+from harness.scorecard.side import Side
+from harness.scorecard.warm_up import warm_until_steady
 from harness.spec.rackspan_level import at_level
 
 _OTHER_DISTANCES_MS = (2, 100)
 _SHARES_OF_PEAK = (0.1, 0.3, 0.6, 0.9)
 _IDLE_CORES, _MOST_HALVINGS = 0.5, 5
-# The compilers are quiet if they take less than this share of the brokers' other CPU time, twice in a row.
-_QUIET_SHARE, _QUIET_S = 0.05, 4.0
 _FINDS_DISTANCE_S = 12  # a follower of Rackspan looks for a distant leader every 10 s
-_BLOCKS = count()
 
 
 def run_scorecard(runs: Path, plan: Scorecard, seed: int | None, campaign: dict[str, Any], progress: Progress) -> Path:
@@ -43,23 +42,31 @@ def run_scorecard(runs: Path, plan: Scorecard, seed: int | None, campaign: dict[
         for number, section in enumerate(plan.sections, 1):
             progress.note(f"section {number} of {len(plan.sections)}: {section}")
             with surviving(run, progress, f"section {section}"):
-                _run_section(section, run, plan, progress)
+                _run_section(section, Grid(run, plan, progress))
     return run.path
 
 
-def _run_section(section: Section, run: RunFolder, plan: Scorecard, progress: Progress) -> None:
-    if section == "failover":
-        Failovers(run, plan, progress).measure_all()
-        return
-    # A cluster has no delay until its first load sets one, so that Rackspan adapts to no other distance.
-    common: dict[str, Any] = {"links": {"default": "0ms"}} | ({"jvm": "quick"} if plan.is_smoke_test else {})
+def _run_section(section: Section, grid: Grid) -> None:
+    match section:
+        case "headline":
+            Headline(grid).measure_all()
+        case "price":
+            measure_price(grid)
+        case "relay":
+            measure_relay(grid)
+        case "failover":
+            Failovers(grid.run, grid.plan, grid.progress).measure_all()
+        case _:
+            _run_searches(section, grid)
+
+
+def _run_searches(section: Section, grid: Grid) -> None:
     with ExitStack() as stack:
 
         def start(kind: str, **changes: Any) -> Side:
-            build = plan.distribution if kind == "rackspan" else kind
-            return stack.enter_context(running_side(kind, run, progress, build, **common, **changes))
+            return stack.enter_context(undelayed_side(grid, kind, **changes))
 
-        rounds = Rounds(run, plan, start("rackspan"), start("stock"), progress)
+        rounds = Rounds(grid.run, grid.plan, start("rackspan"), start("stock"), grid.progress)
         match section:
             case "no-delay":
                 replace(rounds, level_2=start("rackspan", name="scorecard-level-2", **at_level(2))).measure_no_delay()
@@ -73,12 +80,6 @@ def _run_section(section: Section, run: RunFolder, plan: Scorecard, progress: Pr
 
 
 @dataclass(frozen=True)
-class _Variant:
-    side: Side
-    settings: Settings = field(default_factory=dict)
-
-
-@dataclass(frozen=True)
 class Rounds:
     """The clusters of a section. `retrying` is stock Kafka with `tuning.RETRIES`."""
 
@@ -89,8 +90,8 @@ class Rounds:
     progress: Progress
     level_2: Side | None = None
     retrying: Side | None = None
-    # The winners of the searches so far, by load, distribution and distance.
-    _best: dict[tuple[str, str, int], Settings] = field(default_factory=dict)
+    # The winners of the searches so far, by load and distance.
+    _best: dict[tuple[str, int], list[Variant]] = field(default_factory=dict)
 
     def measure_all(self) -> None:
         """The loads at 20 ms. Light ones come first, for the JIT compiler's sake, and those that add topics last."""
@@ -122,32 +123,31 @@ class Rounds:
                 )
             self._compare_or_note(load)
 
-    def compare(self, load: Load) -> dict[str, float]:
-        """Each round has one block of each variant. Returns the highest throughput of each."""
+    def compare(self, load: Load) -> None:
+        """Each round has one block of each variant. Both sides also run with the client settings of either winner."""
         self._warm_until_quiet(load)
-        tuned = {"tuned": self._search(load, self.stock), "rackspan-tuned": self._search(load, self.ours)}
-        variants = {"rackspan": _Variant(self.ours), "stock": _Variant(self.stock), **_without_untuned(tuned)}
-        variants |= {"level-2": _Variant(self.level_2)} if self.level_2 else {}
+        winners = self._search(load)
+        variants = [Variant(self.ours), Variant(self.stock), *winners]
+        variants += [Variant(side, tuning.of_clients(each.settings)) for each in winners for side in self._pair]
+        distinct = [each for place, each in enumerate(variants) if each not in variants[:place]]
+        roles = [(each.role, each) for each in distinct]
+        roles += [("level-2", Variant(self.level_2))] if self.level_2 else []
         if load.tuned_for and load.patience and not self.plan.is_smoke_test:
-            for variant in reversed(variants.values()):  # the search's settings have made the JVMs compile again
+            for _, variant in reversed(roles):  # the search's settings have made the JVMs compile again
                 self._wait_for_compilers(variant, replace(load, patience=load.patience / 2))
-        rates: dict[str, float] = {}
         with ExitStack() as stack:
-            loaded = {role: stack.enter_context(v.side.under(load, v.settings)) for role, v in variants.items()}
-            modes = [*loaded.items(), ("control", loaded.get("tuned", loaded["stock"]))]
+            modes = [(role, stack.enter_context(each.side.under(load, each.settings))) for role, each in roles]
+            modes.append(("control", modes[distinct.index(winners[0])][1]))
             wait_until_calm(0.3, math.ceil(self.plan.warmup / 2), seconds=1)
-            for number, row in enumerate(order(self.plan.rounds, len(modes), self.run.manifest["seed"])):
-                with self.progress.step(f"{load.name}: round {number + 1} of {self.plan.rounds}"):
-                    for role, each in (modes[place] for place in row):
-                        observed = each.block(next(_BLOCKS), load.length * self.plan.seconds)
-                        rate = {"rate": round(load.produce.rate)} if load.produce else {}
-                        record_sample(self.run, load.name, role, number, observed | rate)
-                        rates[role] = max(rates.get(role, 0), observed.get("acked_per_s", 0))
-        return rates
+            Grid(self.run, self.plan, self.progress).take_turns(load, modes, self.plan.rounds)
 
     def _compare_or_note(self, load: Load) -> None:
         with surviving(self.run, self.progress, f"load {load.name}"):
             self.compare(load)
+
+    @property
+    def _pair(self) -> tuple[Side, Side]:
+        return self.stock, self.ours
 
     @property
     def _sides(self) -> list[Side]:
@@ -161,55 +161,51 @@ class Rounds:
 
     def _warm_until_quiet(self, load: Load) -> None:
         for side in self._sides if load.patience else ():
-            self._wait_for_compilers(_Variant(side), load)
+            self._wait_for_compilers(Variant(side), load)
 
-    def _wait_for_compilers(self, variant: _Variant, load: Load) -> None:
-        """Applies the load until the JIT compilers are quiet. The report shows if they were not."""
-        with (
-            self.progress.step(f"{load.name}: {variant.side.cluster.name} warmed up") as update,
-            variant.side.under(load, variant.settings, recorded=False) as loaded,
-            loaded.sending(),
-        ):
-            deadline, quiet = time.monotonic() + load.patience * self.plan.warmup, 0
-            while quiet < 2 and (left := deadline - time.monotonic()) > 0:
-                used = loaded.usage(min(_QUIET_S, left))
-                quiet = quiet + 1 if used["jit_cpu_s"] < _QUIET_SHARE * used["brokers_cpu_s"] else 0
-                update(f"{used['jit_cpu_s']:.2f} s of compilation beside {used['brokers_cpu_s']:.2f} s of work")
-        if quiet < 2 and not self.plan.is_smoke_test:
-            self.progress.note("its JIT compilers are still busy; a higher --warmup waits longer for them")
+    def _wait_for_compilers(self, variant: Variant, load: Load) -> None:
+        limit_s = load.patience * self.plan.warmup
+        warm_until_steady(self.run, self.progress, variant.side, load, variant.settings, limit_s)
 
-    def _search(self, load: Load, side: Side) -> _Variant:
-        """The best variant of that side's distribution. Each search runs once."""
+    def _search(self, load: Load) -> list[Variant]:
+        """The best variants of stock Kafka and Rackspan. Each search runs once, and also tries the other's winner."""
 
-        def variant(settings: Settings) -> _Variant:
+        def variant(side: Side, settings: Settings) -> Variant:
             is_retrying = tuning.RETRIES.keys() <= settings.keys()
-            return _Variant(self.retrying if is_retrying and self.retrying else side, settings)
+            return Variant(self.retrying if is_retrying and self.retrying else side, settings)
 
-        def cost(settings: dict[str, str]) -> float:
+        def cost(side: Side, settings: dict[str, str]) -> float:
             label = f"{load.name} at {load.rtt_ms} ms: {side.name} tries {named(settings)}"
             with surviving(self.run, self.progress, label, expected=bool(settings)), self.progress.step(label):
-                return _cost(load, self._unrecorded_block(variant(settings), load))
+                return _cost(load, self._unrecorded_block(variant(side, settings), load))
             return math.inf
 
-        steps, key = tuning.steps(load, side.name), (load.name, side.name, load.rtt_ms)
-        if steps and key not in self._best:
-            found = best_of(tuning.as_one(steps) if self.plan.is_smoke_test else steps, cost)
-            record_search(self.run, *key, found)
-            self._best[key] = found.settings
-        return variant(self._best.get(key, {}))
+        def search(side: Side) -> Found:
+            steps = tuning.steps(load, side.name)
+            return best_of(tuning.as_one(steps) if self.plan.is_smoke_test else steps, partial(cost, side))
 
-    def _unrecorded_block(self, variant: _Variant, load: Load) -> dict[str, Any]:
+        key = (load.name, load.rtt_ms)
+        if load.tuned_for and key not in self._best:
+            own, best = [search(side) for side in self._pair], []
+            for side, found, other in zip(self._pair, own, reversed(own), strict=True):
+                final = tuning.challenged(found, other.settings, partial(cost, side))
+                record_search(self.run, load.name, side.name, load.rtt_ms, final)
+                best.append(variant(side, final.settings))
+            self._best[key] = best
+        return self._best.get(key) or [Variant(side) for side in self._pair]
+
+    def _unrecorded_block(self, variant: Variant, load: Load) -> dict[str, Any]:
         with variant.side.under(load, variant.settings, recorded=False) as loaded:
-            return loaded.block(next(_BLOCKS), 0.75 * load.length * self.plan.seconds)
+            return loaded.block(next(BLOCKS), 0.75 * load.length * self.plan.seconds)
 
     def _with_idle_cores(self, load: Load) -> Load:
         """The load at the highest of its rate and its halves at which Rackspan leaves half a core idle."""
         assert load.produce is not None
-        self._wait_for_compilers(_Variant(self.ours), load)
+        self._wait_for_compilers(Variant(self.ours), load)
         rate = load.produce.rate
         for _ in range(0 if self.plan.is_smoke_test else _MOST_HALVINGS):
             with self.progress.step(f"{load.name}: idle cores at {rate:,.0f} records/s"):
-                busy = self._unrecorded_block(_Variant(self.ours), load.at_rate(rate))["cpu_busy"]
+                busy = self._unrecorded_block(Variant(self.ours), load.at_rate(rate))["cpu_busy"]
             if (1 - busy) * (os.cpu_count() or 1) >= _IDLE_CORES:
                 break
             rate = math.ceil(rate / 2)
@@ -219,12 +215,13 @@ class Rounds:
         """Each variant runs at shares of its own peak. The lowest rate is at most that of the ordinary load."""
         ordinary, peak = (load.at_distance(rtt_ms) for load in (loads.ORDINARY, loads.PEAK))
         assert ordinary.produce is not None
+        tuned_peak, ours_tuned = self._search(peak)
         variants = {
-            "rackspan": _Variant(self.ours),
-            "rackspan-tuned": self._search(peak, self.ours),
-            "stock": _Variant(self.stock),
-            "tuned": self._search(ordinary, self.stock),
-            "tuned-peak": self._search(peak, self.stock),
+            "rackspan": Variant(self.ours),
+            "rackspan-tuned": ours_tuned,
+            "stock": Variant(self.stock),
+            "tuned": self._search(ordinary)[0],
+            "tuned-peak": tuned_peak,
         }
         for role, variant in _without_untuned(variants).items():
             label = f"curve of {role} at {rtt_ms} ms"
@@ -234,11 +231,11 @@ class Rounds:
                 rates[0] = min(rates[0], ordinary.produce.rate)
                 for number, rate in enumerate(rates[:1] if self.plan.is_smoke_test else rates):
                     with variant.side.under(loads.CURVE.at_distance(rtt_ms).at_rate(rate), variant.settings) as loaded:
-                        observed = loaded.block(next(_BLOCKS), self.plan.seconds)
+                        observed = loaded.block(next(BLOCKS), self.plan.seconds)
                     record_sample(self.run, loads.CURVE.name, role, number, observed)
 
 
-def _without_untuned(variants: dict[str, _Variant]) -> dict[str, _Variant]:
+def _without_untuned(variants: dict[str, Variant]) -> dict[str, Variant]:
     """Leaves out the tuned roles for which no setting helped."""
     return {role: variant for role, variant in variants.items() if variant.settings or "tuned" not in role}
 

@@ -8,15 +8,17 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import dataclass, field, replace
-from functools import partial
-from itertools import combinations, count
+from functools import cached_property, partial
+from itertools import count
 from pathlib import Path
 from typing import Any, Protocol
 
+from harness.admin.reassignment import lead
 from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
 from harness.benchmark.cpu_usage import CpuTicks, compiler_seconds
 from harness.benchmark.load_clients import LoadClients, load_clients
 from harness.benchmark.search import Settings
+from harness.benchmark.traffic import Traffic
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError
 from harness.common.progress import Progress
@@ -26,13 +28,14 @@ from harness.load.client import LoadClient, acked_per_second, wait_answered
 from harness.load.command import Cycles, Streams
 from harness.load.resident import ResidentClient, resident_client
 from harness.run_folder.run_folder import RunFolder
+from harness.scorecard.events import write_events
 from harness.scorecard.loads import INTERNAL_TOPICS, RTT_MS, Load, Topic
 from harness.scorecard.rdkafka_job import RdkafkaJob
-from harness.scorecard.tuning import FETCHERS, of_clients
+from harness.scorecard.tuning import FETCHERS, RELAY, of_clients
 from harness.spec.cluster_spec import ClusterSpec, parse
 from harness.spec.profiles import KERNEL_BUFFERS
 
-_RACKS = ("a", "b", "c")
+_RACKS = ("a", "b", "c")  # unless a section has others
 _BROKER = {
     MIN_REPLICAS: 2,
     **KERNEL_BUFFERS,
@@ -43,6 +46,7 @@ _BROKER = {
     "log.segment.delete.delay.ms": 5000,
 }
 _SETTLE_S = 0.3
+_FINDS_RELAY_S = 1.1  # an idle follower probes its relay after one fetch, and offers it in the next
 _RTT_SAMPLES, _RTT_ROUNDS = 10, 4
 _SCHEDULE_S = 1e7  # longer than any run
 _WAIT_S = 120
@@ -84,6 +88,7 @@ class Side:
         self.name = cluster.distribution.kind
         self.cluster = cluster
         self.fetchers = 1
+        self.relays = False
         self._run = run
         self._resident = resident
         self._clients = clients
@@ -93,9 +98,17 @@ class Side:
         """Kafka accepts at most a doubling or a halving at a time."""
         while self.fetchers != fetchers:
             self.fetchers = max(self.fetchers // 2, min(fetchers, 2 * self.fetchers))
-            change = partial(self._topics().set_broker, name=FETCHERS, value=self.fetchers)
-            with ThreadPoolExecutor(len(_RACKS)) as pool:
-                list(pool.map(change, [broker.id for broker in self.cluster.plan.brokers]))
+            self._set_on_brokers(FETCHERS, self.fetchers)
+
+    def set_relay(self, enabled: bool) -> None:
+        self._set_on_brokers(RELAY, str(enabled).lower())
+        self.relays = enabled
+        pause(_FINDS_RELAY_S if enabled else 0)
+
+    def restore_leaders(self, topic: Topic) -> None:
+        """An overload can have moved them. Raises RackspanError."""
+        self.cluster.backend.enter()
+        lead(self.cluster, topic.name, range(topic.partitions))
 
     def broker_pids(self) -> list[int]:
         """Raises RackspanError if a broker has exited."""
@@ -133,12 +146,17 @@ class Side:
             if producer:
                 producer.stop(_WAIT_S)
 
+    def _set_on_brokers(self, name: str, value: object) -> None:
+        change = partial(self._topics().set_broker, name=name, value=value)
+        with ThreadPoolExecutor(len(self.cluster.plan.brokers)) as pool:
+            list(pool.map(change, [broker.id for broker in self.cluster.plan.brokers]))
+
     def _set_distance(self, rtt_ms: int) -> None:
         """Raises RackspanError if the machine cannot hold a long delay, except in a smoke test."""
-        links = self.cluster.links
-        if links.state.link(*_RACKS[:2]).ms == rtt_ms:
+        links, pairs = self.cluster.links, self.cluster.links.state.pairs()
+        if links.state.link(*pairs[0]).ms == rtt_ms:
             return
-        for one, other in combinations(_RACKS, 2):
+        for one, other in pairs:
             links.set_delay(one, other, f"{rtt_ms}ms")
         self.cluster.backend.enter()
         if rtt_ms >= RTT_MS and self.cluster.state.spec.jvm == "full":
@@ -173,7 +191,8 @@ class Side:
             duration=_SCHEDULE_S,
             start_paused=True,
             histogram=True,
-            properties=settings,
+            properties={**load.produce.properties, **settings},
+            payload_file=self._events if load.compressible else None,
             consume_from=load.copied_to.name if load.copied_to else None,
         )
         if not recorded:
@@ -181,6 +200,10 @@ class Side:
         client = self._clients.start(produce, self.cluster)
         stack.callback(client.kill)  # after a failure, it must not load the next block
         return client
+
+    @cached_property
+    def _events(self) -> Path:
+        return write_events(self._resident.folder / "events.jsonl")
 
     def _create(self, topic: Topic | None) -> None:
         if topic and topic not in self._created:
@@ -208,10 +231,7 @@ class Loaded:
     @contextmanager
     def sending(self) -> Iterator[None]:
         """Lets the producer send during the block, and then waits for all responses and copies."""
-        fetchers = int(self.settings.get(FETCHERS, 1))
-        if fetchers != self.side.fetchers:
-            self.side.set_fetchers(fetchers)
-            pause(5 * self.rtt_ms / 1000)  # the new fetchers connect and open their sessions
+        self._configure_brokers()
         if self.producer:
             self.producer.resume(_WAIT_S)
         yield
@@ -226,14 +246,23 @@ class Loaded:
             self._work(seconds)
 
     def block(self, number: int, seconds: float) -> dict[str, Any]:
-        """Measures for so long. Latencies go into the histogram of that number. Raises RackspanError."""
+        """Measures for so long. Latencies go into the histogram of that number. Raises RackspanError.
+
+        Bytes count from the first send to the last response, so that no record is counted in part.
+        """
         producer = self.producer
+        self._configure_brokers()
+        before, began = self._traffic(), time.monotonic()
         with self.sending():
             pause(_SETTLE_S + 6 * self.rtt_ms / 1000 if producer else 0)  # five requests can queue on a connection
-            begun = producer.begin(f"{number}/{self.load.name}") if producer else None
+            if producer:
+                producer.begin(f"{number}/{self.load.name}")
             observed = self.usage(seconds)
-            if producer and begun:
-                observed["acked_per_s"] = acked_per_second(begun, producer.totals())
+        took = time.monotonic() - began
+        if before and (after := self._traffic()):
+            observed["bytes"] = before.until(after, len(self.load.topic.replicas[0]))
+            if self.load.lumpy:
+                observed["acked_per_s"] = observed["bytes"]["records"] / took
         if producer:
             ended = producer.end()  # after the last responses, so that the percentiles include the slowest records
             if ended["errors"]:
@@ -242,17 +271,37 @@ class Loaded:
         return {"block": number, "rtt_ms": self.rtt_ms, "settings": dict(self.settings), **observed}
 
     def usage(self, seconds: float) -> dict[str, Any]:
-        """The CPU time of the next seconds, and the cycle of any jobs. The producer must be `sending`."""
+        """The CPU time and rate of the next seconds, and the cycle of any jobs. The producer must be `sending`."""
         pids = self.side.broker_pids()
-        compiled, began, before = compiler_seconds(pids), time.monotonic(), CpuTicks.now(pids)
+        compiled = compiler_seconds(pids)
+        first = self.producer.totals(_WAIT_S) if self.producer else None
+        began, before = time.monotonic(), CpuTicks.now(pids)
         cycle_s = self._work(seconds)
         after, took = CpuTicks.now(pids), time.monotonic() - began
+        rate = (
+            {"acked_per_s": acked_per_second(first, self.producer.totals(_WAIT_S))} if first and self.producer else {}
+        )
         jit_s = sum(used - compiled.get(thread, 0) for thread, used in compiler_seconds(pids).items())
         cpu_s = before.seconds_of(pids, after)
         if cpu_s is None:
             raise _failed(f"on {self.side.cluster.name}", "a broker has exited")
         used = {"seconds": took, "brokers_cpu_s": cpu_s - jit_s, "jit_cpu_s": jit_s, "cycle_s": cycle_s}
-        return before.until(after) | used
+        return before.until(after) | used | rate
+
+    def _configure_brokers(self) -> None:
+        """Applies the variant's dynamic broker settings."""
+        fetchers, relays = int(self.settings.get(FETCHERS, 1)), RELAY in self.settings
+        if (fetchers, relays) != (self.side.fetchers, self.side.relays):
+            self.side.set_fetchers(fetchers)
+            if relays != self.side.relays:
+                self.side.set_relay(relays)
+            pause(5 * self.rtt_ms / 1000)  # new fetchers connect and open their sessions
+
+    def _traffic(self) -> Traffic | None:
+        """None unless a producer alone writes."""
+        if self.producer is None or self.load.copied_to:
+            return None
+        return Traffic.now(self.side.cluster, [self.load.topic.name], self.producer.totals(_WAIT_S)["acked"])
 
     def _work(self, seconds: float) -> float | None:
         if self.job:

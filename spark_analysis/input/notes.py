@@ -113,6 +113,13 @@ class _Lost(_Read):
     logs: list[_Cut]
 
 
+class _Bytes(_Read):
+    records: Int
+    into_racks: dict[str, Int] = Field(min_length=1)
+    on_disk: Int
+    replicas: Int32 = Field(gt=0)
+
+
 class _Block(_Read):
     producer: str
     mode: str
@@ -132,6 +139,7 @@ class _Block(_Read):
     acked: Int | None = None
     invalid: list[str] | None = None
     saturated: str | None = None
+    bytes: _Bytes | None = None
 
 
 class _Sample(_Read):
@@ -149,6 +157,25 @@ class _Sample(_Read):
     rack_s: float = 0
     controller_rack_s: float = 0
     fencings: dict[str, Int] = {}
+    leader_moves: dict[str, Int] = {}
+    settings: dict[str, str] = {}
+    size: Int = 0
+    bytes: _Bytes | None = None
+
+
+class _WarmUp(_Read):
+    load: str
+    side: Literal["rackspan", "stock"]
+    rtt_ms: float
+    seconds: float
+    steady: bool
+    jit_cpu_s: float
+    brokers_cpu_s: float = Field(gt=0)
+
+
+class _Fallbacks(_Read):
+    after: str
+    count: Int | None
 
 
 class _Search(_Read):
@@ -205,6 +232,8 @@ _NOTES: dict[str, type[_Read]] = {
     "degrades": _Degrades,
     "ledger": _Ledger,
     "sample": _Sample,
+    "warm-up": _WarmUp,
+    "fallbacks": _Fallbacks,
     "search": _Search,
     "failure": _Failure,
     "setup": _Setup,

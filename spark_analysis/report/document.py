@@ -12,7 +12,7 @@ import pyarrow as pa
 from spark_analysis.errors import AnalysisError
 from spark_analysis.input import schemas
 from spark_analysis.report import build_verdict, first_screen, outage, outage_raw, tuning, words
-from spark_analysis.report.benchmark import conditions, page_section
+from spark_analysis.report.benchmark import conditions, page_section, traffic
 from spark_analysis.report.benchmark import raw as bench_raw
 from spark_analysis.report.benchmark.headline import headline, promises
 from spark_analysis.report.benchmark.raw import BENCH, Raw
@@ -97,12 +97,18 @@ def part(raw: AnyRaw) -> Section:
         found["bench"] = measured.data
         found["findings"] += tuning.findings(measured.data) + words.bench_findings(measured.data)
         found["findings"] += conditions.findings(found["spec"], measured.data["compression"])
+        found["findings"] += traffic.findings(measured.data["traffic"])
         found["warnings"] += [f"{raw.id}: {text}" for text in conditions.warnings(found["spec"])]
         found["warnings"] += bench_warnings(raw.id, measured.data)
         return Section(found, measured.tables)
     if isinstance(raw, ScorecardRaw):
         found[SCORECARD] = scorecard_table.scorecard(
-            raw.samples(), raw.notes("search"), raw.notes("failure"), raw.sections
+            raw.samples(),
+            raw.notes("search"),
+            raw.notes("failure"),
+            raw.sections,
+            raw.notes("warm-up"),
+            raw.notes("fallbacks"),
         )
         found["findings"] += scorecard_table.findings(found[SCORECARD])
         return Section(found, {f"{SCORECARD}_{name}": table for name, table in raw.tables.items()})

@@ -60,6 +60,7 @@ def test_each_interval_in_the_summary_is_in_a_generated_report() -> None:
     reports = re.sub(r" of (tuned )?stock \|", " |", reports)
     quoted = _INTERVAL.findall(" ".join((RESULTS / "performance.md").read_text(encoding="utf-8").split()))
     assert quoted
+    reports = _INTERVAL.sub(r"\1 | \2 to \3", reports)
     assert [(value, low, high) for value, low, high in quoted if f"| {value} | {low} to {high} |" not in reports] == []
 
 

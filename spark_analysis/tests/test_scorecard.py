@@ -55,7 +55,8 @@ def test_the_page_says_where_tuned_stock_wins_and_what_that_costs() -> None:
     trials = [("rackspan", n, 1.9) for n in range(6)] + [("stock", 0, 9.5), ("tuned", 0, 1.2)]
     samples = [sample("failover", role, n, rack_s=seconds, rate=100) for role, n, seconds in trials]
     samples += [
-        sample("pauses", role, 0) | {"fencings": {"a broker": n}} for role, n in (("rackspan", 0), ("tuned", 3))
+        sample("pauses", role, 0) | {"fencings": {"a broker": n}, "leader_moves": {"a broker": n + 2}}
+        for role, n in (("rackspan", 0), ("tuned", 3))
     ]
     search = {"load": "failover", "side": "stock", "rtt_ms": 20, "best": {"session": "500"}, "tries": [{}, {}]}
     failures = [{"text": "a try", "expected": True}, {"text": "a trial", "expected": False}]
@@ -63,7 +64,8 @@ def test_the_page_says_where_tuned_stock_wins_and_what_that_costs() -> None:
     assert data["rows"][0]["verdict"] == table.MET and len(data["missing"]) == 2 and data["failures"] == ["a trial"]
     assert "stall (1.20 s when tuned, compared with 1.90 s)" in " ".join(table.findings(data))
     _, (head, fenced), (_, searched) = table.tables(data)
-    assert (list(head[1:]), fenced) == (["Rackspan", "tuned stock"], [["a broker", "0", "3"]])
+    assert list(head[1:3]) == ["Rackspan: fencings", "Rackspan: leader moves"]
+    assert fenced == [["a broker", "0", "2", "3", "5"], ["all pauses", "0", "2", "3", "5"]]
     assert searched == [["failover at 20 ms", "stock", "2", "session=500"]]
 
 

@@ -51,6 +51,7 @@ ELSEWHERE = {
     "./rackspan verify-stock": "upstream tests",
     "./rackspan soak --against stock --seed 1": "differential campaign",
     "./rackspan bench scorecard --seed 1": "scorecard",
+    "./rackspan bench headline --seed 1": "scorecard, whose sections have the same loads",
     "./rackspan verify-stock --pipelining LogAppendTimeTest": "test_pipelining.py",
     "./rackspan verify-base": "other bases",
     "gradle testPatch": "JUnit tests of the patches",

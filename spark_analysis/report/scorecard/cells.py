@@ -42,6 +42,8 @@ class Cell:
     more_is_better: bool = False
     # The samples that stand for Rackspan.
     role: str = "rackspan"
+    # Tuned Rackspan stands for it if that is better, because the figure mostly depends on the producer's batches.
+    tunes_both: bool = False
 
 
 _ADDED, _RTT = Result.ADDED_ROUND_TRIPS, Result.ROUND_TRIPS
@@ -58,8 +60,8 @@ SECTIONS = {
         Cell("Stock without delay: p50 until consumed", "consumer", "received_p50_ms", "ms", 1.1, _ADDED),
         Cell("200 busy partitions: p50", "busy", "latency_p50_ms", "ms", 1.3, _RTT),
         Cell("200 busy partitions: CPU per record", "busy", "cpu_us", "µs"),
-        Cell("Peak: throughput", "peak", "acked_per_s", "records/s", 3, more_is_better=True),
-        Cell("Peak: CPU per record", "peak", "cpu_us", "µs", 1),
+        Cell("Peak: throughput", "peak", "acked_per_s", "records/s", 3, more_is_better=True, tunes_both=True),
+        Cell("Peak: CPU per record", "peak", "cpu_us", "µs", 1, tunes_both=True),
         Cell("2,000 idle partitions: CPU", "idle", "cpu_ms_per_s", "ms/s", 1),
     ),
     "no-delay": (
@@ -86,10 +88,22 @@ SECTIONS = {
 CELLS = tuple(cell for cells in SECTIONS.values() for cell in cells)
 # Release 4.3.1-3 had no sections, and measured these loads at level 3.
 _FIRST_LOADS = ("ordinary", "limit", "consumer", "busy", "peak", "no-delay", "idle", "transaction", "failover")
+_HEADLINE_LOADS = ("ordinary", "peak", "no-delay", "transaction", "failover")
+# By section, the loads without a row here, and the roles that must have measured them.
+_BOTH, _TUNED = ("rackspan", "stock"), ("rackspan-tuned", "tuned")
+_PRICE = {"peak-no-delay": _TUNED, "near": (*_BOTH, *_TUNED), "events": (*_BOTH, *_TUNED)}
+_RELAY = {"crossing": ("relay", *_BOTH), "crossing-light": ("relay", "rackspan"), "narrow": ("relay", *_BOTH, "tuned")}
+OTHER_LOADS: dict[str, dict[str, tuple[str, ...]]] = {
+    "price": _PRICE,
+    "relay": _RELAY,
+    "headline": _PRICE | _RELAY | {"ordinary": _TUNED, "peak": _TUNED, "transaction": _TUNED, "pauses": _BOTH},
+}
 
 
 def planned(sections: Sequence[str] | None) -> list[Cell]:
     """The rows that a run of these sections must have; None stands for a run of release 4.3.1-3."""
     if sections is None:
         return [cell for cell in CELLS if cell.load in _FIRST_LOADS and cell.role == "rackspan"]
+    if "headline" in sections:
+        return [cell for cell in CELLS if cell.load in _HEADLINE_LOADS and cell.role == "rackspan"]
     return [cell for name in sections for cell in SECTIONS.get(name, ())]

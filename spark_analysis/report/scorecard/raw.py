@@ -10,10 +10,11 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from spark_analysis.statistics import counts, histograms
+from spark_analysis.statistics.per_record import bytes_per_record
 
 SCORECARD = "scorecard"
 Sample = dict[str, Any]
-_NOTES = ("sample", "producer", "search", "failure")
+_NOTES = ("sample", "producer", "search", "failure", "warm-up", "fallbacks")
 
 
 @dataclass(frozen=True)
@@ -44,7 +45,7 @@ class ScorecardRaw:
 
     def samples(self) -> list[Sample]:
         """The samples with all figures that follow from them."""
-        found = [_completed(sample) for sample in self.notes("sample")]
+        found = [completed(sample) for sample in self.notes("sample")]
         by_block = {sample.get("block"): sample for sample in found}
         latency = counts.with_unanswered(self.tables["latency"])
         received = counts.with_missing(self.tables["received"], latency, ["block"])
@@ -64,9 +65,23 @@ def raw_of(manifest: dict[str, Any], events: list[dict[str, Any]], counted: pa.T
     return ScorecardRaw(manifest, notes, {"latency": histograms.latencies(kept), "received": received})
 
 
-def _completed(sample: Sample) -> Sample:
+def completed(sample: Sample) -> Sample:
+    """The sample with the figures that follow from its own counters."""
     if "brokers_cpu_s" not in sample:
         return dict(sample)
     share, rate = sample["brokers_cpu_s"] / sample["seconds"], sample.get("acked_per_s")
     cycle = {"cycle_ms": 1e3 * sample["cycle_s"]} if sample.get("cycle_s") else {}
-    return sample | cycle | {"cpu_ms_per_s": 1e3 * share, "cpu_us": 1e6 * share / rate if rate else None}
+    jit = {"jit_share": sample.get("jit_cpu_s", 0) / sample["brokers_cpu_s"]} if share else {}
+    cpu = {"cpu_ms_per_s": 1e3 * share, "cpu_us": 1e6 * share / rate if rate else None}
+    return sample | cycle | cpu | jit | _bytes(sample)
+
+
+def _bytes(sample: Sample) -> dict[str, float]:
+    """`overhead` assumes one replica in each rack, and `crossings` that one rack receives the records."""
+    counted = sample.get("bytes")
+    if not counted or not (each := bytes_per_record(counted)):
+        return {}
+    each["overhead"] = each["between_racks"] - (counted["replicas"] - 1) * each["on_disk"]
+    if sample.get("size"):
+        each["crossings"] = max(counted["into_racks"].values()) / counted["records"] / sample["size"]
+    return each

@@ -6,18 +6,23 @@ from collections.abc import Sequence
 from statistics import median
 from typing import Any
 
-from spark_analysis.report.scorecard.cells import CELLS, Cell, Result, planned
+from spark_analysis.report.scorecard import price, variants
+from spark_analysis.report.scorecard.cells import CELLS, OTHER_LOADS, Cell, Result, planned
+from spark_analysis.report.scorecard.goals import INCONCLUSIVE as INCONCLUSIVE
+from spark_analysis.report.scorecard.goals import MET as MET
+from spark_analysis.report.scorecard.goals import MISSED as MISSED
+from spark_analysis.report.scorecard.goals import TOO_FEW as TOO_FEW
+from spark_analysis.report.scorecard.goals import goals
+from spark_analysis.report.scorecard.price import Table
 from spark_analysis.report.scorecard.raw import Sample
 from spark_analysis.report.tuning import named
 from spark_analysis.statistics.stats import signed_rank, signed_rank_ratio
 
-MET, MISSED, INCONCLUSIVE, TOO_FEW = "met", "missed", "inconclusive", "too few rounds"
 _VARIANTS = {"rackspan": "Rackspan", "stock": "stock", "tuned": "tuned stock", "rackspan_tuned": "tuned Rackspan"}
 HEAD = ("load and measure", *_VARIANTS.values(), "result", "95 % interval", "control / stock", "goal", "verdict")
 _POINT = ("role", "rtt_ms", "acked_per_s", "latency_p50_ms", "latency_p99_ms")
 # The CPU time of a JVM is in doubt if compilation takes more than this share of it.
 _BUSY_COMPILER = 0.1
-Table = tuple[Sequence[str], list[list[str]]]
 
 
 def scorecard(
@@ -25,6 +30,8 @@ def scorecard(
     searches: Sequence[dict[str, Any]] = (),
     failures: Sequence[dict[str, Any]] = (),
     sections: Sequence[str] | None = None,
+    warm_ups: Sequence[dict[str, Any]] = (),
+    fallbacks: Sequence[dict[str, Any]] = (),
 ) -> dict[str, Any]:
     """The run's part of the document. `missing` names the planned rows without a complete round."""
     found = {cell: _row(cell, samples) for cell in CELLS}
@@ -38,6 +45,16 @@ def scorecard(
         "curve": curve,
         "searches": list(searches),
         "fencings": {s["role"]: s["fencings"] for s in samples if s["load"] == "pauses"},
+        "leader_moves": {s["role"]: s["leader_moves"] for s in samples if "leader_moves" in s},
+        "goals": goals(samples),
+        "equal": variants.equal_rows(samples),
+        "variants": variants.variant_rows(samples),
+        "warm_ups": list(warm_ups),
+        "fallbacks": list(fallbacks),
+        "stalls": [[s["role"], s["rack_s"]] for s in samples if s["load"] == "failover"],
+        "sessions": next(
+            (s["settings"] for s in samples if (s["load"], s["role"]) == ("pauses", "tuned") and "settings" in s), {}
+        ),
         "failures": [failure["text"] for failure in failures if not failure["expected"]],
         "failed_tries": [failure["text"] for failure in failures if failure["expected"]],
         "busy": {"rate": busy[0]["rate"], "cpu_busy": median(s["cpu_busy"] for s in busy)} if busy else None,
@@ -53,21 +70,30 @@ def _missing_variants(samples: Sequence[Sample], curve: Sequence[Sample], sectio
     drawn = {(point["role"], point["rtt_ms"]) for point in curve}
     measured = {(sample["role"], sample["load"]) for sample in samples}
     curves = [(role, ms) for ms in distances for role in ("rackspan", "stock") if (role, ms) not in drawn]
-    short = [load for load in ("failover", "pauses") if "failover" in sections and ("tuned", load) not in measured]
-    return [*(f"Curve of {role} at {ms} ms" for role, ms in curves), *(f"Tuned stock: {load}" for load in short)]
+    has_failover = "failover" in sections or "headline" in sections
+    short = [load for load in ("failover", "pauses") if has_failover and ("tuned", load) not in measured]
+    others = [(role, load) for name in sections for load, roles in OTHER_LOADS.get(name, {}).items() for role in roles]
+    return [
+        *(f"Curve of {role} at {ms} ms" for role, ms in curves),
+        *(f"Tuned stock: {load}" for load in short),
+        *(f"Load {load} of {role}" for role, load in others if (role, load) not in measured),
+    ]
 
 
 def _row(cell: Cell, samples: Sequence[Sample]) -> dict[str, Any] | None:
-    """The result compares Rackspan's defaults with the better of stock Kafka's defaults and its tuned settings."""
-    own = [sample for sample in samples if sample["load"] == cell.load and sample.get(cell.figure)]
-    ours, stock, tuned, control, ours_tuned = (
-        {sample["round"]: sample[cell.figure] for sample in own if sample["role"] == role}
-        for role in (cell.role, "stock", "tuned", "control", "rackspan-tuned")
-    )
-    if not ours.keys() & stock.keys():
+    """The result compares Rackspan with the better of stock Kafka's defaults and its best tuned settings."""
+    roles = (cell.role, "stock", "tuned", "control", "rackspan-tuned")
+    chosen = {role: each for role in roles if (each := variants.best(variants.variants(samples, cell.load, [role])))}
+    own = [sample for each in chosen.values() for sample in each.samples if sample.get(cell.figure)]
+    untuned, stock, tuned, control, ours_tuned = (chosen[r].by_round(cell.figure) if r in chosen else {} for r in roles)
+    if not untuned.keys() & stock.keys():
         return None
     sign = -1 if cell.more_is_better else 1
-    repeated = tuned or stock
+    candidates = [untuned, ours_tuned] if cell.tunes_both and ours_tuned else [untuned]
+    ours = min(candidates, key=lambda rounds: sign * median(rounds.values()))
+    twins = variants.variants(samples, cell.load, ["tuned", "stock"]) if control else []
+    twin = next((each for each in twins if each.settings == chosen["control"].settings), None)
+    repeated = twin.by_round(cell.figure) if twin else {}
     best = min(filter(None, (tuned, stock)), key=lambda rounds: sign * median(rounds.values()))
     rtt_ms = max(sample["rtt_ms"] for sample in own)
 
@@ -80,13 +106,14 @@ def _row(cell: Cell, samples: Sequence[Sample]) -> dict[str, Any] | None:
         return None
     estimator = signed_rank_ratio if cell.result is Result.RATIO else signed_rank
     interval = estimator(by_round)
-    again = estimator(results(control)) if cell.result.needs_stock and best is repeated else interval
+    again = estimator(results(control)) if cell.result.needs_stock and best == repeated else interval
     noise = [control[n] / repeated[n] for n in control.keys() & repeated.keys()]
-    medians = [median(rounds.values()) if rounds else None for rounds in (ours, stock, tuned, ours_tuned)]
+    medians = [median(rounds.values()) if rounds else None for rounds in (untuned, stock, tuned, ours_tuned)]
     is_level = len({sample["rtt_ms"] for sample in own}) == 1
     return {
         "title": cell.title,
         **dict(zip(_VARIANTS, medians, strict=True)),
+        "ours": "rackspan" if ours is untuned else "rackspan_tuned",
         "against": "tuned" if best is tuned else "stock",
         "stock_wins": is_level and sign * median(best.values()) < sign * median(ours.values()),
         "unit": cell.unit,
@@ -137,10 +164,17 @@ def texts(data: dict[str, Any]) -> list[list[str]]:
 
 
 def tables(data: dict[str, Any]) -> list[Table]:
-    """The heads and cells of the results, the needless fencings and the searches, as far as the run has them."""
+    """The heads and cells of the results, the price, the false alarms and the searches, as far as the run has them."""
     fencings = data["fencings"]
     pauses = dict.fromkeys(label for counts in fencings.values() for label in counts)
-    fenced = [[label, *(str(counts.get(label, "-")) for counts in fencings.values())] for label in pauses]
+    # Runs of release 4.3.1-4 did not count leader moves, without which the fencings mislead.
+    alarms = {
+        f"{_VARIANTS[role]}: {name}": counts
+        for role, moves in data["leader_moves"].items()
+        for name, counts in (("fencings", fencings[role]), ("leader moves", moves))
+    }
+    fenced = [[label, *(str(counts.get(label, "-")) for counts in alarms.values())] for label in pauses]
+    fenced += [["all pauses", *(str(sum(counts.values())) for counts in alarms.values())]]
     searched = [
         [
             f"{search['load']} at {search['rtt_ms']} ms",
@@ -152,7 +186,8 @@ def tables(data: dict[str, Any]) -> list[Table]:
     ]
     found: list[Table] = [
         (HEAD, texts(data)),
-        (["needless fencings after a pause of", *(_VARIANTS[role] for role in fencings)], fenced),
+        *price.tables(data),
+        (["false alarms after a pause of", *alarms], fenced if alarms else []),
         (["search", "broker", "tries", "best settings"], searched),
     ]
     return [(head, rows) for head, rows in found if rows]
@@ -163,17 +198,29 @@ def findings(data: dict[str, Any]) -> list[str]:
     lists = {
         "Not measured": data["missing"],
         "Failures": data["failures"],
-        "Stock Kafka has a better median than Rackspan's defaults": [_win(r) for r in data["rows"] if r["stock_wins"]],
+        "Stock Kafka has a better median than Rackspan": [_win(r) for r in data["rows"] if r["stock_wins"]],
         "The JIT compiler was still busy, which can inflate the CPU time": [
             f"{row['title']} ({', '.join(f'{role} {share:.0%}' for role, share in row['compiling'].items())})"
             for row in data["rows"]
             if row["compiling"]
+        ],
+        "Warm-ups that reached their time limit before the brokers were steady, with the JIT's last share": [
+            f"{_VARIANTS[each['side']]}, {price.load_name(each)} "
+            f"({each['seconds']:.0f} s, {each['jit_cpu_s'] / each['brokers_cpu_s']:.0%})"
+            for each in data["warm_ups"]
+            if not each["steady"]
+        ],
+        "Fallbacks of the relay since the brokers started": [
+            f"{'no metric' if each['count'] is None else each['count']} after {each['after']}"
+            for each in data["fallbacks"]
         ],
         "200 busy partitions": [f"{busy['rate']:,} records/s, CPUs {busy['cpu_busy']:.0%} busy"] if busy else [],
         "Fetchers of stock Kafka": [f"{load} {count}" for load, count in data["fetchers"].items()],
         "Records/s during the failovers": list(
             dict.fromkeys(f"{side} {rate:,}" for side, rate in data["failover_rates"])
         ),
+        "Stall in each trial when a rack is killed": [f"{role} {seconds:.2f} s" for role, seconds in data["stalls"]],
+        "Timeouts of tuned stock": [named(data["sessions"])] if data["sessions"] else [],
         "Tuned settings or high rates that failed": data["failed_tries"],
     }
     return [f"{title}: {'; '.join(items)}." for title, items in lists.items() if items]
@@ -181,7 +228,8 @@ def findings(data: dict[str, Any]) -> list[str]:
 
 def _win(row: dict[str, Any]) -> str:
     theirs = f"{_figure(row, row['against'])}{' when tuned' if row['against'] == 'tuned' else ''}"
-    return f"{row['title']} ({theirs}, compared with {_figure(row, 'rackspan')})"
+    ours = f"{_figure(row, row['ours'])}{'' if row['ours'] == 'rackspan' else ' when tuned'}"
+    return f"{row['title']} ({theirs}, compared with {ours})"
 
 
 def _figure(row: dict[str, Any], variant: str) -> str:
