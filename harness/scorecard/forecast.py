@@ -10,12 +10,12 @@ from harness.benchmark.campaign import Scorecard, Section
 _Cost = tuple[float, float, float, float]
 # The failover ends with as many further trials as fit, which make up for an error of the forecast.
 HEADLINE: dict[str, _Cost] = {
-    "warm-up": (40, 2.6, 0, 0),
-    "0 and 2 ms": (20, 1.4, 3.5, 6.25),
-    "20 and 40 ms": (30, 1.8, 13, 14.5),
-    "transactions": (35, 0.3, 6, 0),
+    "warm-up": (55, 2.4, 0, 0),
+    "0 and 2 ms": (20, 1.3, 3.5, 6.25),
+    "20 and 40 ms": (30, 1.6, 13, 13.5),
+    "transactions": (35, 0.4, 4, 1),
     "relay": (50, 0.4, 8, 5.5),
-    "failover": (330, 0, 12, 0),
+    "failover": (330, 0, 10, 0),
 }
 _SECTIONS: dict[Section, list[_Cost]] = {
     "no-delay": [(40, 16, 2, 6)],

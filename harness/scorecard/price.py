@@ -65,26 +65,26 @@ class Headline:
             grid.compare(replace(load, length=length, patience=patience), [ours, stock], tuning.KNOWN[load.name], share)
 
         with self._part("warm-up"):
-            grid.warm_up(loads.WARM_UP.at_distance(0), untuned, 1.3)
+            grid.warm_up(loads.WARM_UP.at_distance(0), untuned, 1.2)
         with self._part("0 and 2 ms"):
-            compare(loads.NO_DELAY, 1, 0.3)
+            compare(loads.NO_DELAY, 1, 0.25)
             compare(loads.PEAK_NO_DELAY, 1, 0.3)
             compare(loads.NEAR, 0.75, 0.1, _HALF)
         with self._part("20 and 40 ms"):
-            grid.warm_up(loads.WARM_UP, untuned, 0.4)
+            grid.warm_up(loads.WARM_UP, untuned, 0.3)
             compare(loads.ORDINARY, 0.75, 0.15)
             compare(loads.PEAK, 1, 0.2)
-            compare(loads.EVENTS, 1, 0.15, _HALF)
+            compare(loads.EVENTS, 0.75, 0.15, _HALF)
 
     def _measure_transaction(self, ours: Side, stock: Side) -> None:
-        grid, load = self._grid, replace(loads.TRANSACTION, length=0.5)
+        grid, load = self._grid, replace(loads.TRANSACTION, length=1)
         # Round trips decide this cycle, so a cluster without the optimizing compiler is warm soonest.
         with undelayed_side(grid, "stock", name="scorecard-retries", settings=tuning.RETRIES, jvm="quick") as retrying:
             variants = [Variant(ours), Variant(stock), Variant(retrying, tuning.BEST_TRANSACTION)]
-            # Rackspan's followers would stop streaming without delay, and need time to adapt to a new one.
-            for rtt_ms in (loads.EVENTS.rtt_ms, load.rtt_ms):
-                grid.warm_up(loads.JOBS_WARM_UP.at_distance(rtt_ms), [Variant(ours)], 0.06)
-            grid.warm_up(loads.JOBS_WARM_UP, [Variant(stock), Variant(retrying)], 0.1)
+            # Many jobs warm the code. Rackspan's followers would stop streaming without delay.
+            grid.warm_up(loads.JOBS_WARM_UP.at_distance(loads.EVENTS.rtt_ms), variants[:1], 0.06)
+            grid.warm_up(loads.JOBS_WARM_UP, variants[1:], 0.1)
+            grid.warm_up(load, variants, 0.04)
             grid.measure(load, [*variants, Variant(ours, tuning.of_clients(tuning.BEST_TRANSACTION))], _THIRD)
 
     @contextmanager
