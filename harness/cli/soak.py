@@ -23,12 +23,13 @@ from harness.common.paths import output_root
 from harness.distribution.locate import find
 from harness.spec.cluster_spec import parse
 from harness.spec.links import bits
-from harness.spec.rackspan_level import at_level
+from harness.spec.rackspan_level import at_level, formatted_level
 
 if TYPE_CHECKING:
     from harness.soak.results import Soak
 
 HEAP = {"broker": "256m", "controller": "128m"}
+RACKS, RELAY_RACKS = "q:0,a:1,b:1,c:1", "q:0,a:2,b:2"
 
 
 def soak(
@@ -45,11 +46,13 @@ def soak(
         typer.Option(min=1, metavar="NUMBER", help="Number of the first cycle, to replay one or to continue a soak."),
     ] = 1,
     racks: Annotated[
-        str,
+        str | None,
         typer.Option(
-            metavar="RACK:COUNT,...", help="Number of brokers in each rack; a rack with 0 holds only controllers."
+            metavar="RACK:COUNT,...",
+            help="Number of brokers in each rack; a rack with 0 holds only controllers.",
+            show_default=f"{RACKS}, or {RELAY_RACKS} with --relay",
         ),
-    ] = "q:0,a:1,b:1,c:1",
+    ] = None,
     controllers: Annotated[int, typer.Option(min=1, metavar="COUNT", help="Number of controllers.")] = 1,
     distribution: Annotated[
         str,
@@ -162,15 +165,23 @@ def soak(
             show_default="first play the baseline against itself",
         ),
     ] = None,
+    relay: Annotated[
+        bool,
+        typer.Option(
+            "--relay",
+            help="Let followers copy from a replica in their own rack, and add the faults that --faults calls relay.",
+        ),
+    ] = False,
 ) -> None:
     """Run cycles of load and faults, read every replica after each cycle, and check for lost acknowledged records."""
     from harness.soak.checker_process import LOG_SIGNATURE
     from harness.soak.disks import abilities
     from harness.soak.parts import joined, keep  # here: every command would wait for these imports
+    from harness.soak.relay import require_relay
     from harness.soak.results import SIGNATURES
     from harness.soak.run import run_soak
     from harness.soak.saturation import Saturation
-    from harness.soak.schedule import kinds_of, left_out
+    from harness.soak.schedule import RELAY_ON, kinds_of, left_out
 
     place = to or output_root() / "build" / "soak"
     if against is not None:
@@ -185,6 +196,8 @@ def soak(
         _conclude(complete, "check.html of each part")
         return
     seed = random.SystemRandom().randrange(1 << 31) if seed is None else seed
+    if racks is None:
+        racks = RELAY_RACKS if relay else RACKS
     data = {"name": "soak", "distribution": distribution, "racks": racks, "controllers": controllers}
     if level not in (None, 1, 2, 3):
         raise usage_error(f"invalid level {level}", observed=f"--level {level}", do="choose 1, 2 or 3")
@@ -200,12 +213,14 @@ def soak(
     spec = parse({**data, "backend": backend, "heap": HEAP, "metrics": False})
     _check_saturation(saturate, bandwidth, spec.backend)
     file_systems = _file_systems(disks, spec.backend)
-    can = {*BACKENDS[spec.backend].capabilities, *abilities(spec, file_systems)}
+    can = {*BACKENDS[spec.backend].capabilities, *abilities(spec, file_systems), *([RELAY_ON] if relay else [])}
     kinds = kinds_of(faults, can)
     build = find(spec.distribution)
     if min_racks is None:
         min_racks = 2 if build.kind == "rackspan" else 0
     require_features(build, [*spec.features, *([MIN_RACKS] if min_racks else [])])
+    if relay:
+        require_relay(spec, min_racks, formatted_level(spec.features, build.patches))
     require_own(place, SIGNATURES | LOG_SIGNATURE)
     report.check_folder(place, "check")
     progress = ConsoleProgress()
@@ -229,6 +244,7 @@ def soak(
         progress=progress,
         file_systems=file_systems,
         saturation=Saturation(saturate, bandwidth),
+        relay=relay,
     )
     _conclude(done, str(place / "check.html"))
 
@@ -278,6 +294,8 @@ def _conclude(done: Soak, details: str) -> None:
     out.print(done.text(), markup=False, soft_wrap=True)
     if code := done.exit_code:
         unknown = "result unknown: a cycle was not checked completely, or no record was acknowledged"
+        if done.good and done.has_unused_relay:
+            unknown = "result unknown: the relay was on but never used"
         observed = "some cycles failed" if code == Exit.FAILED else unknown
         err.print(f"{observed}: see {details}", markup=False)
         raise typer.Exit(code)

@@ -109,6 +109,12 @@ def disconnected(cluster: KafkaCluster, node: str, *, events: Events | None = No
     return _of_node("disconnected", cluster, node, links.disconnect, links.connect, events, {})
 
 
+def isolated(cluster: KafkaCluster, node: str, *, events: Events | None = None) -> AbstractContextManager[str]:
+    """A node reaches only its own rack and the clients for the time of a `with` block, which gets its name."""
+    links = cluster.links
+    return _of_node("isolated", cluster, node, links.isolate, links.rejoin, events, {})
+
+
 def dark_rack(cluster: KafkaCluster, rack: str, *, events: Events | None = None) -> AbstractContextManager[None]:
     """Every node of a rack is off the network, also for clients, for the time of a `with` block. No connection is
     reset. Set `fast_reconnect: false` in the spec to measure this fault.

@@ -30,6 +30,16 @@ def replicas_moved(
     return holding(cluster, moved_replicas(cluster, topic, rack), events)
 
 
+def replica_removed(
+    cluster: KafkaCluster, topic: str, node: str, *, events: Events | None = None
+) -> AbstractContextManager[None]:
+    """A topic has no replica on a broker for the time of a block, and is then copied back. Raises RackspanError."""
+    broker = cluster.plan.node(node).id
+    wanted = {p: [r for r in ids if r != broker] for p, ids in places(cluster, topic).items()}
+    name = f"replicas of {topic} removed from {node}"
+    return holding(cluster, _lasting(cluster, name, topic, wanted, lambda: reassign(cluster, topic, wanted)), events)
+
+
 def moved_leaders(cluster: KafkaCluster, topic: str, to: str = "") -> Lasting:
     """Leaders moved, as a fault to be held. Raises RackspanError (exit code 2) where `to` has no replica."""
     now = places(cluster, topic)

@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from harness.admin.cluster_defaults import default_of
 from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
 from harness.benchmark.load_clients import LoadClients, load_clients
 from harness.cluster.kafka_cluster import KafkaCluster
@@ -19,14 +20,16 @@ from harness.load.command import Produce
 from harness.load.resident import ResidentClient
 from harness.recording.metadata_timeline import read_timeline
 from harness.recording.observer import Observer
-from harness.recording.replica_logs import read_replicas
 from harness.run_folder.run_folder import RunFolder
+from harness.soak.compared_replicas import file_and_compare
+from harness.soak.equal_logs import Cleanup
 from harness.soak.inject import FaultPlace
 from harness.soak.leaders import NeedsOperator
 from harness.soak.saturation import ROLLING, Saturation, cleaned_topics, create_cleaned, saturated
 
 # Short transactions share their requests to the coordinator and their marker requests, and one is always ending.
 SHORT_TRANSACTION_PRODUCERS = 11
+_CLEANUPS: tuple[Cleanup, ...] = ("", "delete", "compact")  # of a cycle's topic and its `cleaned_topics`
 
 
 def run_cycle(
@@ -48,8 +51,8 @@ def run_cycle(
     """Writes to a new topic while `story` plays, heals, reads all, and returns the run folder.
 
     Two producers with acks=all: one repeats until its records are in, one never repeats and so knows which are not.
-    Twelve write in transactions and abort some, unless two brokers share a rack: the topic of the transactions' states
-    needs no number of racks, and could lose what both of them had acknowledged. Where the distribution has
+    Twelve write in transactions and abort some, unless two brokers share a rack and the cluster's default requires no
+    racks: the topic of the transactions' states could then lose what both had acknowledged. Where the distribution has
     acks=min.insync.replicas, another one with these repeats, and at level 2 of rackspan.version the transactions have
     them too: below it, they may lose records.
     With `saturation`, segments roll, and two more topics get the load of `harness.soak.saturation`.
@@ -91,8 +94,8 @@ def run_cycle(
                 commits(*producers)
             load.stop()
             with progress.step("replicas read"):
-                for topic in names:
-                    read_replicas(cluster, run, topic, dict(enumerate(map(list, assignment))))
+                for topic, cleanup in zip(names, _CLEANUPS, strict=False):
+                    file_and_compare(cluster, run, topic, assignment, cleanup)
                 # Last: by now the high watermark has come to the end of the logs.
                 load.read_back(name, cluster, "read_committed")
                 if saturation:
@@ -137,7 +140,9 @@ def _start(load: LoadClients, cluster: KafkaCluster, topic: str, rate: float) ->
 
 def _allows_transactions(cluster: KafkaCluster) -> bool:
     brokers = cluster.plan.brokers
-    return len({node.rack for node in brokers}) == len(brokers)
+    if len({node.rack for node in brokers}) == len(brokers):
+        return True
+    return int(default_of(cluster.alive_brokers(), MIN_RACKS) or 1) > 1
 
 
 def _bootstrap(cluster: KafkaCluster) -> str:

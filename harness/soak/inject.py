@@ -12,9 +12,9 @@ from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
 from harness.common.wait import Pending, pause, wait_for
 from harness.faults.disk import disk_full
 from harness.faults.file_system import disk_failed, disk_filled, disk_hung, disk_slowed
-from harness.faults.network import cut, delay, disconnected, slowed, staggered_cut
+from harness.faults.network import cut, delay, disconnected, isolated, slowed, staggered_cut
 from harness.faults.new_disk import disk_replaced
-from harness.faults.partitions import leaders_moved, replicas_moved
+from harness.faults.partitions import leaders_moved, replica_removed, replicas_moved
 from harness.faults.power import power_cut
 from harness.faults.process import nodes_down
 from harness.faults.rolling import rolling_restart
@@ -25,10 +25,12 @@ from harness.soak.disks import cut_power_twice, is_mounted, known_start_failure_
 from harness.soak.leaders import wait_for_leaders
 from harness.soak.outage import outage
 from harness.soak.place import FaultPlace as FaultPlace
+from harness.soak.relay import ENABLE, busiest_relay
 from harness.soak.schedule import OUTAGES, ScheduledFault
 
 _HARMLESS = ("message.max.bytes", 2_000_000)  # a default of the cluster that no record comes near
 _AHEAD_SECONDS = 0.7  # shorter than a broker session, so that the paused followers can be elected
+_SWITCH_SECONDS = 1.0  # fetchers read their settings twice a second
 
 
 def act(place: FaultPlace, fault: ScheduledFault) -> None:
@@ -65,6 +67,11 @@ def _inject(place: FaultPlace, fault: ScheduledFault) -> None:
             _kill_ahead(place, fault)
         case "degrade":
             _degrade(place, fault)
+        case "switch_relay":
+            for _ in range(round(fault.seconds / _SWITCH_SECONDS)):
+                with changed(place.cluster, "", ENABLE, "false", events=place.run):
+                    pause(_SWITCH_SECONDS)
+                pause(_SWITCH_SECONDS)
         case "roll_stop" | "roll_kill":
             how = fault.what.removeprefix("roll_")
             rolling_restart(place.cluster, how="stop" if how == "stop" else "kill", events=place.run)
@@ -98,6 +105,8 @@ def _made(place: FaultPlace, fault: ScheduledFault) -> AbstractContextManager[An
             return disk_full(cluster, _target(place, fault), events=run, name=name)
         case "move_leaders":
             return leaders_moved(cluster, place.topic, events=run)
+        case "reassign" if fault.whom == "relay":
+            return replica_removed(cluster, place.topic, _target(place, fault), events=run)
         case "reassign":
             return replicas_moved(cluster, place.topic, fault.target, events=run)
         case "change_config":
@@ -115,6 +124,8 @@ def _made(place: FaultPlace, fault: ScheduledFault) -> AbstractContextManager[An
             return staggered_cut(cluster, fault.target, gap=fault.much, events=run)
         case "slow":
             return slowed(cluster, _target(place, fault), fault.much, events=run)
+        case "isolate":
+            return isolated(cluster, _target(place, fault), events=run)
         case "disconnect":
             return disconnected(cluster, _target(place, fault), events=run)
     raise ValueError(fault.what)
@@ -122,6 +133,8 @@ def _made(place: FaultPlace, fault: ScheduledFault) -> AbstractContextManager[An
 
 def _target(place: FaultPlace, fault: ScheduledFault) -> str:
     """The target of a fault, as targets are written; a role is used once a node has it."""
+    if fault.whom == "relay":
+        return busiest_relay(place.cluster, fault.target)
     if fault.target:
         return f"rack:{fault.target}" if fault.whom == "rack" else fault.target
     if fault.whom == "all":

@@ -7,8 +7,8 @@ from contextlib import suppress
 
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.wait import WaitTimeout, wait_for
-from harness.recording.log_files import batches
 from harness.recording.segment_files import settled_segments
+from harness.soak.equal_logs import first_difference
 
 
 def compare_internal_logs(cluster: KafkaCluster) -> dict[str, bool]:
@@ -25,10 +25,5 @@ def compare_internal_logs(cluster: KafkaCluster) -> dict[str, bool]:
 
 
 def are_equal(replicas: Sequence[Sequence[bytes]]) -> bool:
-    """Compares the batches of these segments, except for those that some replica has rolled and may have compacted."""
-    start = max((b.last + 1 for log in replicas for data in log[:-1] for b in batches(data)), default=0)
-    kept = [
-        [data[b.position : b.position + b.size] for data in log for b in batches(data) if b.first >= start]
-        for log in replicas
-    ]
-    return all(one == kept[0] for one in kept)
+    """True if the segments of these replicas of a compacted log differ only as compaction explains it."""
+    return first_difference(replicas, "compact") is None

@@ -52,6 +52,13 @@ class Cycle:
             self.verdict["verdict"] = "anomalies"
             self.verdict["counts"] = self.verdict["counts"] | {"divergent-internal-logs": different}
 
+    def add_compared_bytes(self, compared: dict[str, Any]) -> None:
+        """Adds the result of comparing the replicas of this cycle's topics byte for byte."""
+        self.verdict["compared_bytes"] = compared
+        if compared["different"]:
+            self.verdict["verdict"] = "anomalies"
+            self.verdict["counts"] = self.verdict["counts"] | {"divergent-bytes": len(compared["different"])}
+
     def plain(self) -> dict[str, Any]:
         """Plain data for JSON."""
         return {"cycle": self.number, "run": self.run, "faults": [f.plain() for f in self.faults], **self.verdict}
@@ -74,6 +81,7 @@ class Cycle:
         found = ", ".join(f"{number} {kind}" for kind, number in self.verdict["counts"].items())
         outcome = f"anomalies ({found})" if self.anomalies else "no anomaly" if self.good else "unknown"
         lines = [f"{outcome}, {self.verdict['totals']['acknowledged']} acknowledged"]
+        lines += [_relayed([self.verdict["relay"]])] if "relay" in self.verdict else []
         lines += [f"not checked: {what}" for what in self.verdict.get("unread", ())]
         return [*lines, *filter(None, [lost_to_elections([self.verdict])])]
 
@@ -92,11 +100,18 @@ class Soak:
 
     @property
     def exit_code(self) -> Exit:
-        """FAILED after an anomaly; UNKNOWN where a cycle could not be evaluated, or nothing was acknowledged in all."""
+        """FAILED after an anomaly; UNKNOWN where a cycle could not be evaluated, or nothing was acknowledged in all,
+        or the relay was on and never used.
+        """
         if any(c.anomalies for c in self.cycles):
             return Exit.FAILED
         acknowledged = _sums(self.cycles)["totals"]["acknowledged"]
-        return Exit.OK if self.good and acknowledged else Exit.UNKNOWN
+        return Exit.OK if self.good and acknowledged and not self.has_unused_relay else Exit.UNKNOWN
+
+    @property
+    def has_unused_relay(self) -> bool:
+        """True if the relay was on, and no follower copied from a rack-mate."""
+        return "relay" in self.origin and not any(c.verdict.get("relay", {}).get("bytes") for c in self.cycles)
 
     @property
     def exposure(self) -> dict[str, int]:
@@ -134,7 +149,23 @@ class Soak:
         never = f"never exercised, so the result is unknown: {', '.join(self.untried)}" if self.untried else ""
         lost = lost_to_elections([c.verdict for c in self.cycles])
         tables = (self.by_kind(), self.table(), self.tried())
-        return "\n\n".join(filter(None, (self.options(), *tables, self.cleanup(), self.internal_logs(), never, lost)))
+        sentences = (self.cleanup(), self.compared_bytes(), self.internal_logs(), self.relay(), never, lost)
+        return "\n\n".join(filter(None, (self.options(), *tables, *sentences)))
+
+    def compared_bytes(self) -> str:
+        """The sentence on the replicas of the cycles' topics; empty for a soak that did not compare their bytes."""
+        compared = [c.verdict["compared_bytes"] for c in self.cycles if "compared_bytes" in c.verdict]
+        partitions, size = (sum(one[name] for one in compared) for name in ("partitions", "bytes"))
+        different = ", ".join(f"{log} at offset {at}" for one in compared for log, at in one["different"].items())
+        counts = f"partitions compared byte for byte: {partitions}, with {size} bytes in all replicas"
+        return f"{counts}; with different replicas: {different or 'none'}" if compared else ""
+
+    def relay(self) -> str:
+        """The sentence on the use of the relay; empty where it was off."""
+        if "relay" not in self.origin:
+            return ""
+        used = _relayed([c.verdict["relay"] for c in self.cycles if "relay" in c.verdict])
+        return f"the relay was on but never used, so the result is unknown; {used}" if self.has_unused_relay else used
 
     def cleanup(self) -> str:
         """The sentence on saturated cycles; empty where there were none."""
@@ -180,6 +211,12 @@ class Soak:
         return markdown.table(head, [*rows, _row(["all", str(times.total()), str(len(self.cycles))], self.cycles)])
 
 
+def _relayed(counts: Sequence[dict[str, Any]]) -> str:
+    fallbacks = sum((Counter(one["fallbacks"]) for one in counts), Counter[str]())
+    reasons = ", ".join(f"{number} {reason}" for reason, number in sorted(fallbacks.items())) or "none"
+    return f"bytes copied from relays: {sum(one['bytes'] for one in counts)}; fallbacks to the leader: {reasons}"
+
+
 def lost_to_elections(verdicts: Sequence[dict[str, Any]]) -> str:
     """The sentence on records acknowledged with acks=min.insync.replicas; empty where there were none."""
     acknowledged = sum(v["totals"].get("acknowledged_by_quorum", 0) for v in verdicts)
@@ -204,6 +241,10 @@ def words(fault: ScheduledFault) -> str:
         return f"rack {fault.target} killed while its followers are paused"
     if fault.what == "lose_rack":
         return f"rack {fault.target} loses every disk" + (", all nodes crash" if fault.whom == "all" else "")
+    if fault.what == "switch_relay":
+        return "the relay is switched off and on"
+    if fault.whom == "relay":
+        return f"{fault.what.replace('_', ' ')} relay in rack {fault.target}{tail}"
     if fault.what == "lose_controller":
         return "the active controller loses its disk"
     if fault.what == "delete_records":

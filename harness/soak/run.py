@@ -20,12 +20,14 @@ from harness.common.progress import Progress
 from harness.distribution.locate import find
 from harness.load.resident import ResidentClient
 from harness.soak.checker_process import CheckerProcess, checker_version
+from harness.soak.compared_replicas import comparisons_in
 from harness.soak.cycle import run_cycle
 from harness.soak.disks import complete_racks, is_mounted, mount_all
 from harness.soak.inject import FaultPlace, act
 from harness.soak.internal_logs import compare_internal_logs
 from harness.soak.leaders import NeedsOperator
 from harness.soak.parts import carried_on
+from harness.soak.relay import ENABLE, RelayCounters, for_relay
 from harness.soak.results import Cycle, Soak, words
 from harness.soak.saturation import BROKER_SETTINGS, Saturation, cleaned_topics
 from harness.soak.schedule import EVERYWHERE, Kind, ScheduledFault, schedule, without_degrades
@@ -52,19 +54,22 @@ def run_soak(
     file_systems: Sequence[FileSystem] = (),
     saturation: Saturation | None = None,
     script: Sequence[Sequence[ScheduledFault]] = (),
+    relay: bool = False,
 ) -> Soak:
     """Runs the cycles and writes soak.json and soak.md anew after each; ends early when one is not ok.
 
     The faults follow from `seed`, the number of the cycle, `kinds` and `faults_per_cycle`, so that `first` replays one,
     or carries on the soak that `out` holds. While a cycle is evaluated the next one runs already.
     A `script` names the faults of each cycle instead.
-    With `file_systems`, each node gets a real one, which needs root. Raises RackspanError.
+    With `file_systems`, each node gets a real one, which needs root. With `relay`, followers copy from their
+    rack-mates. Raises RackspanError.
     """
     progress = progress or Progress()
     options: dict[str, Any] = {"seed": seed, "min_racks": min_racks, "rate": rate, "faults_per_cycle": faults_per_cycle}
     saturation = saturation or Saturation()
     strain = {"disks": ",".join(file_systems), "saturate": saturation.share, "bandwidth": saturation.bandwidth}
-    options |= {name: value for name, value in strain.items() if value}
+    options |= {name: value for name, value in strain.items() if value} | ({"relay": "on"} if relay else {})
+    spec = for_relay(spec) if relay else spec
     soak = carried_on(out, options | {"kinds": [f"{what}:{whom}" for what, whom in kinds]} | _tested(spec), first)
     protected = min_racks > 1 and DEGRADES in find(spec.distribution).patches
     kinds = kinds if protected else _for_unprotected_topics(kinds)
@@ -79,6 +84,10 @@ def run_soak(
         if protected:  # for the transaction log, which has to survive the same faults
             cluster.backend.enter()
             set_default(cluster.alive_brokers(), MIN_RACKS, str(min_racks))
+        counters = RelayCounters(cluster) if relay else None
+        if relay:
+            cluster.backend.enter()
+            set_default(cluster.alive_brokers(), ENABLE, "true")
         quiet, cluster.progress = cluster.progress, Progress()  # one line a step of a cycle is enough
         waiting: _Waiting | None = None
         for number in range(first, first + cycles):
@@ -97,6 +106,7 @@ def run_soak(
                     min_racks=min_racks,
                     progress=progress,
                     saturation=saturation if saturation.includes(number) else None,
+                    counters=counters,
                 )
             except NeedsOperator as e:
                 stuck = Cycle.stuck(number, e.run, faults, e.partitions)
@@ -111,7 +121,7 @@ def run_soak(
             name = f"cycle-{number}"
             for topic in (name, *(cleaned_topics(name) if saturation.includes(number) else ())):
                 Topics(cluster.bootstrap).delete(topic)
-            waiting = _Waiting(number, run, faults, evaluate(run))
+            waiting = _Waiting(number, run, faults, evaluate(run), counters.take() if counters else None)
         else:
             if waiting is not None:
                 _evaluated(soak, out, waiting, progress)
@@ -177,6 +187,7 @@ class _Waiting:
     run: Path
     faults: list[ScheduledFault]
     verdict: Future[dict[str, Any]]
+    relayed: dict[str, Any] | None
 
 
 def _evaluated(soak: Soak, out: Path, cycle: _Waiting, progress: Progress) -> None:
@@ -184,7 +195,10 @@ def _evaluated(soak: Soak, out: Path, cycle: _Waiting, progress: Progress) -> No
     if not cycle.verdict.done():
         with progress.step(f"cycle {cycle.number} evaluated"):
             cycle.verdict.result()
-    _add(soak, out, Cycle(cycle.number, cycle.run.name, cycle.faults, cycle.verdict.result()), progress)
+    relayed = {"relay": cycle.relayed} if cycle.relayed else {}
+    done = Cycle(cycle.number, cycle.run.name, cycle.faults, cycle.verdict.result() | relayed)
+    done.add_compared_bytes(comparisons_in(cycle.run))
+    _add(soak, out, done, progress)
 
 
 def _add(soak: Soak, out: Path, cycle: Cycle, progress: Progress) -> None:
@@ -208,6 +222,9 @@ def faults_of(
     brokers = cluster.plan.brokers
     racks = list(dict.fromkeys(n.rack for n in brokers))
     faults = schedule(seed, number, racks, [n.name for n in brokers], kinds, per_cycle)
+    if shared := [rack for rack in racks if cluster.state.spec.racks[rack] > 1]:
+        misplaced = [f for f in faults if f.whom == "relay" and f.target not in shared]
+        faults = [replace(f, target=shared[number % len(shared)]) if f in misplaced else f for f in faults]
     if complete := complete_racks(cluster.state.spec):
         faults = [replace(f, target=complete[number % len(complete)]) if f.what == "lose_rack" else f for f in faults]
     return [replace(f, tail="none") for f in faults] if is_mounted(cluster) else faults
@@ -226,6 +243,7 @@ def play(
     rate: float = 100,
     progress: Progress | None = None,
     saturation: Saturation | None = None,
+    counters: RelayCounters | None = None,
 ) -> Path:
     """One cycle with these faults, one after another, on a topic with a partition led by each broker; its run folder.
 
@@ -235,6 +253,8 @@ def play(
 
     def story(place: FaultPlace) -> None:
         for fault in faults:
+            if counters:
+                counters.sample()
             with progress.step(words(fault)):
                 act(place, fault)
 

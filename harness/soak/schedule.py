@@ -49,9 +49,11 @@ What = Literal[
     "disk_low",
     "restore",
     "delete_records",
+    "switch_relay",
+    "isolate",
     "kill_ahead",  # never drawn; only a script has it
 ]
-Whom = Literal["node", "rack", "pair", "leader", "controller", "all", "outage", "recovery"]
+Whom = Literal["node", "rack", "pair", "leader", "controller", "all", "outage", "recovery", "relay"]
 Loses = Literal["", "disk", "unflushed"]
 Kind = tuple[What, Whom]
 
@@ -147,6 +149,19 @@ _DISK_NEEDS: dict[What, str] = {
     "lose_rack": RACK_WITH_CONTROLLER,
 }
 
+_RELAY: dict[Kind, int] = {
+    ("switch_relay", "all"): 4,
+    ("kill", "relay"): 3,
+    ("pause", "relay"): 3,
+    ("power_cut", "relay"): 3,
+    ("replace_disk", "relay"): 2,
+    ("reassign", "relay"): 2,
+    ("isolate", "relay"): 3,
+}
+RELAY: tuple[Kind, ...] = tuple(_RELAY)
+RELAY_ON = "--relay"
+_KINDS = EVERYWHERE + NETWORK + RECOVERY + DISKS + RELAY
+
 _TAILS: tuple[Tail, ...] = ("none", "torn", "zeros")
 _LOSSES: tuple[Loses, ...] = ("disk", "disk", "unflushed")
 _RESERVES_LEFT = ("110%", "80%", "30%")  # The load fills the disk, clients are rejected, or copying stops too.
@@ -160,6 +175,7 @@ class ScheduledFault:
     `target` is a rack or a node; "" is found when the time comes (the leader, the active controller). `other` is the
     second rack of a pair, the one that is paused while the target's power is cut, or the one whose power is cut before
     a degrade to the target. `much` is a delay, a gap, a loss or the free share of a disk's reserve, with its unit.
+    The target of a relay's fault is its rack.
 
     An outage kills the racks of `order` ("b,a,c"), `much` apart, and starts rack `other` first. Rack `target` loses
     what `loses` says. With `replicas_too`, min.insync.replicas changes together with min.insync.racks.
@@ -187,18 +203,22 @@ class ScheduledFault:
 
 
 def kinds_of(text: str, can: Collection[str]) -> tuple[Kind, ...]:
-    """The kinds that `kill,power_cut:rack` names; "" is all that a backend with these capabilities has.
+    """The kinds that `kill,power_cut:rack` names; "" is all that a backend with these capabilities has, and `relay`
+    all of those that need the relay.
 
     Raises RackspanError: exit code 2 for a kind that there is not, 4 for one that the backend cannot do.
     """
     possible = EVERYWHERE + tuple(k for k in NETWORK if _NEEDS.get(k[0], "cut") in can) + RECOVERY
     possible += tuple(k for k in DISKS if _DISK_NEEDS[k[0]] in can)
+    possible += tuple(k for k in RELAY if RELAY_ON in can and (k[0] != "isolate" or "cut" in can))
     found: list[Kind] = []
     for part in filter(None, (p.strip().replace("-", "_") for p in text.split(","))):
-        known = [k for k in EVERYWHERE + NETWORK + RECOVERY + DISKS if part in (k[0], f"{k[0]}:{k[1]}")]
+        known = RELAY if part == "relay" else [k for k in _KINDS if part in (k[0], f"{k[0]}:{k[1]}")]
         if not known:
             raise _no_kind(part)
         if not any(k in possible for k in known):
+            if known[0] in RELAY and RELAY_ON not in can:
+                raise usage_error(f"cannot inject the fault {part}", observed="the relay is off", do=f"add {RELAY_ON}")
             if need := _DISK_NEEDS.get(known[0][0]):
                 raise usage_error(
                     f"cannot inject the fault {part}", observed="this cluster lacks its disks", do=f"use {need}"
@@ -243,7 +263,7 @@ def schedule(
     rng = random.Random(f"{seed}/{cycle}")
     drawn = [_in_turn(seed, number, kinds) for number in range(begin, begin + per_cycle)]
     if rng.random() < 0.5:
-        weights = _WEIGHTS | _NETWORK | _RECOVERY | _DISKS
+        weights = _WEIGHTS | _NETWORK | _RECOVERY | _DISKS | _RELAY
         drawn += rng.choices(list(kinds), weights=[weights[k] for k in kinds])
     return [_fault(rng, kind, racks, brokers) for kind in drawn]
 
@@ -265,7 +285,7 @@ def _fault(rng: random.Random, kind: Kind, racks: Sequence[str], brokers: Sequen
     rack, other = rng.sample(list(racks), 2)
     node, much = rng.choice(list(brokers)), round(rng.uniform(1.0, 10.0))
     default = rng.random() < 0.5
-    target = {"rack": rack, "pair": rack, "node": node, "leader": "", "controller": "", "all": ""}[whom]
+    target = {"rack": rack, "pair": rack, "relay": rack, "node": node}.get(whom, "")
     if what == "change_config" and default:
         target = "cluster"
     if what in ("disk_hang", "disk_slow"):  # on both sides of the 5 s after which a broker is fenced
@@ -315,7 +335,7 @@ def _outage(rng: random.Random, kind: Kind, racks: Sequence[str], *, one_broker_
 
 
 def _no_kind(part: str) -> Exception:
-    names = list(dict.fromkeys(k[0] for k in EVERYWHERE + NETWORK + RECOVERY + DISKS))
+    names = list(dict.fromkeys(k[0] for k in _KINDS))
     near = difflib.get_close_matches(part, names, 1)
     return usage_error(
         f"fault {part!r} not found",

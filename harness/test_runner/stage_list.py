@@ -136,6 +136,10 @@ def _long_stages(folder: Path) -> list[ListedStage]:
         ListedStage("differential campaign", HARNESS, lambda: (*beside_stock, "--out", str(reports / "differential"))),
         ListedStage("scorecard", (*HARNESS, *ANALYSIS), lambda: (*scorecard, "--out", str(reports / "scorecard"))),
         system_stage("two-site drill", ["--global", "cycles=20", _DRILL], folder / "drill"),
+        *(
+            ListedStage(f"relay soak {layout}", (*HARNESS, *ANALYSIS), partial(_relay_soak, reports, layout, racks))
+            for layout, racks in (("2+2", "q:0,a:2,b:2"), ("2+2+2", "q:0,a:2,b:2,c:2"))
+        ),
         pytest_stage(COMPILED, KAFKA, reports, PATCH_TESTS, "-m", "slow"),
         _rackspan("other bases", (*KAFKA, "harness"), folder / "bases" / "system", "verify-base", "--results"),
         pytest_stage(CLEAN_ROOT, (*KAFKA, "harness"), reports, "harness/tests", f"--ignore={_INSTALLATION}", *slow),
@@ -237,6 +241,15 @@ def _soak(out: Path, full: bool) -> Sequence[str]:
     disks = () if obstacle("ext4") or obstacle("xfs") else ("--disks", "ext4,xfs")
     cycles = ("--cycles", "24", "--faults-per-cycle", "3", *disks) if full else short
     return (_COMMAND, "soak", "--seed", str(first_seed() + 1), *cycles, "--backend", backend, "--out", str(out))
+
+
+def _relay_soak(reports: Path, layout: str, racks: str) -> Sequence[str]:
+    """The faults of the relay, and those that change leaders or truncate logs beside it. A delay starts streams."""
+    network = ("--backend", "local") if attempt().skip_reason else ("--backend", "netns", "--rtt", "10ms")
+    faults = "relay,kill:leader,pause:leader,power_cut:rack,move_leaders"
+    cycles = ("--seed", str(first_seed() + 1), "--cycles", "8", "--faults-per-cycle", "3", "--faults", faults)
+    out = reports / f"relay-soak-{layout}"
+    return (_COMMAND, "soak", "--relay", "--racks", racks, *cycles, *network, "--out", str(out))
 
 
 def system_stage(name: str, arguments: list[str], folder: Path) -> ListedStage:

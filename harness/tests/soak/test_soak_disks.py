@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import struct
 from pathlib import Path
 
 import pytest
@@ -11,7 +10,6 @@ from typer.testing import CliRunner
 from harness.cli.app import app
 from harness.common.errors import Exit, RackspanError
 from harness.soak.disks import abilities, complete_racks
-from harness.soak.internal_logs import are_equal
 from harness.soak.parts import read
 from harness.soak.saturation import Saturation
 from harness.soak.schedule import DISKS, kinds_of, left_out
@@ -56,17 +54,6 @@ def test_options_that_cannot_work_are_rejected(
 @pytest.mark.parametrize(("share", "cycles"), [(0, []), (0.5, [2, 4, 6]), (0.4, [3, 5]), (1, [1, 2, 3, 4, 5, 6])])
 def test_saturated_cycles_are_spread_evenly(share: float, cycles: list[int]) -> None:
     assert list(filter(Saturation(share).includes, range(1, 7))) == cycles
-
-
-def segment(*offsets: int, epoch: int = 0) -> bytes:
-    return b"".join(struct.pack(">qiibihi", offset, 15, epoch, 2, 0, 0, 0) for offset in offsets)
-
-
-def test_internal_logs_may_differ_only_in_rolled_segments() -> None:
-    whole = [segment(0, 1, 2, 3)]
-    assert are_equal([whole, whole, [segment(1), segment(2, 3)]])
-    for other in ([segment(0, 2, 3)], [segment(0, 1, 2)], [segment(0, 1, 2, 3, epoch=1)], []):
-        assert not are_equal([whole, other])
 
 
 @pytest.mark.parametrize("equal", [True, False])
