@@ -17,6 +17,7 @@ _ADAPTERS = [
     *sorted(_JAVA.glob("org/apache/kafka/controller/Simulated*.java")),
     _JAVA / "org/apache/kafka/controller/Reassignments.java",
     _JAVA / "io/rackspan/replication/SimulatedStream.java",
+    *sorted(_JAVA.glob("io/rackspan/relay/Simulated*.java")),
 ]
 
 

@@ -50,6 +50,7 @@ ELSEWHERE = {
     "./rackspan run --distribution acme": "installed wheel",
     "./rackspan verify-stock": "upstream tests",
     "./rackspan soak --against stock --seed 1": "differential campaign",
+    "./rackspan soak --relay --cycles 1 --seed 1 --faults relay": "relay soak 2+2",
     "./rackspan bench scorecard --seed 1": "scorecard",
     "./rackspan bench headline --seed 1": "scorecard, whose sections have the same loads",
     "./rackspan verify-stock --pipelining LogAppendTimeTest": "test_pipelining.py",

@@ -53,6 +53,8 @@ final class Actions {
             case RETENTION -> Cleanup.deleteStart(replica, choice);
             case DELETE_RECORDS -> Cleanup.deleteStart(target(replica), choice);
             case COMPACT -> Cleanup.compact(replica, choice);
+            case SWITCH_RELAY -> world.relays.switchSetting(broker, choice);
+            case RELAY_FAULT -> world.relays.fail(broker, choice);
             case FLUSH -> flush(replica);
             case PREFERRED -> ifChanged(() -> world.controller.electPreferredLeader(set.index), "preferred leader election");
             case BALANCE -> ifChanged(world.controller::balanceLeaders, "leaders are balanced");

@@ -2,6 +2,7 @@
 package io.rackspan.simulation;
 
 import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -31,6 +32,8 @@ final class FetchStream {
     private final SimulatedStream ends;
     private final Deque<FetchRequest> requests = new ArrayDeque<>();
     private final Deque<FetchResponseData> responses = new ArrayDeque<>();
+    /** The last request that the leader has received. Its offer holds for all responses. */
+    private FetchRequestData latest;
     /** Requests that wait at the leader. */
     private int waiting;
     /** The position from which the fetcher thread built its last request; null if it does not fetch the partition. */
@@ -128,6 +131,7 @@ final class FetchStream {
             if (started && world.isBroken(Rule.STREAM_RESTART)) {
                 SimulatedStream.dropStart(request);
             }
+            follower.relaying.offer(leader.id, request.data());
             started |= SimulatedStream.starts(request);
             requests.add(request);
             post("request", this::receive, this::close);
@@ -145,6 +149,7 @@ final class FetchStream {
             requests.clear();
             return;
         }
+        latest = request.data();
         if (SimulatedStream.starts(request)) {
             log.started();
         }
@@ -166,6 +171,8 @@ final class FetchStream {
         if (waiting > 0 && isServed()) {
             ends.respond(always).ifPresent(response -> {
                 waiting--;
+                response.responses().forEach(topic ->
+                    leader.relaying.refer(latest, follower, topic.partitions().get(0)));
                 responses.add(response);
                 post("response", this::take, this::loseResponse);
             });
@@ -213,6 +220,7 @@ final class FetchStream {
         } else if (failsNextAppend) {
             failsNextAppend = false;
         } else {
+            follower.relaying.fill(leader.id, data);
             checkRecords(data);
             follower.fetcher.process(data);
         }

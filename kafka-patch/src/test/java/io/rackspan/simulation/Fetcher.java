@@ -4,6 +4,7 @@ package io.rackspan.simulation;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
+import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchRequest;
@@ -31,7 +32,7 @@ final class Fetcher {
     }
 
     /** @param outOfRange the leader's log end, if it could not find where the logs differ; else -1 */
-    private record Answer(LogReadInfo read, long outOfRange, long logStart) { }
+    private record Answer(FetchResponseData.PartitionData data, long outOfRange, long logStart) { }
 
     static final int ALL = 1 << 16;
 
@@ -51,6 +52,7 @@ final class Fetcher {
     private long offset;
     private Object inFlight;
     private boolean isScripted;
+    private int lastChoice;
 
     Fetcher(World world, HostedReplica replica) {
         this.world = world;
@@ -77,6 +79,7 @@ final class Fetcher {
 
     /** Fetches and gets the answer, at once. Returns true if there was one. */
     boolean fetch(int choice) {
+        lastChoice = choice;
         isScripted = choice < SCRIPTED_BELOW;
         if (!isReady())
             return false;
@@ -86,7 +89,7 @@ final class Fetcher {
             return true;
         }
         Request request = request(choice);
-        Answer answer = world.broker(leader).isRunning() ? answer(request) : null;
+        Answer answer = world.broker(leader).isRunning() ? answer(request, offer()) : null;
         if (answer == null)
             return false;
         handle(request, answer);
@@ -95,6 +98,7 @@ final class Fetcher {
 
     /** Sends a request over the network. */
     boolean send(int choice) {
+        lastChoice = choice;
         isScripted = choice < SCRIPTED_BELOW;
         if (!isReady())
             return false;
@@ -104,6 +108,7 @@ final class Fetcher {
             return true;
         }
         Request request = request(choice);
+        FetchRequestData offer = offer();
         Object sent = new Object();
         inFlight = sent;
         Runnable gone = () -> {
@@ -111,7 +116,7 @@ final class Fetcher {
                 inFlight = null;
         };
         world.network.send("fetch of " + request.follower + " from " + request.leader + " at " + request.offset, () -> {
-            Answer answer = world.broker(request.leader).isRunning() ? answer(request) : null;
+            Answer answer = world.broker(request.leader).isRunning() ? answer(request, offer) : null;
             if (answer == null)
                 gone.run();
             else
@@ -149,6 +154,15 @@ final class Fetcher {
         return !isScripted;
     }
 
+    /** False if a relay gets no records while this follower waits for it. Bits 13 and 14 of the choice decide. */
+    boolean letsRelayFetch() {
+        return (lastChoice >> 13) % 4 < 3;
+    }
+
+    private FetchRequestData offer() {
+        return replica.relaying.offer(leader, new FetchRequestData());
+    }
+
     /** That broker has appended a record as a leader. */
     void leaderAppended(int broker) {
         if (streams.containsKey(broker))
@@ -172,9 +186,13 @@ final class Fetcher {
     }
 
     /** The leader's part; null if it refuses. */
-    private Answer answer(Request request) {
+    private Answer answer(Request request, FetchRequestData offer) {
         try {
-            return new Answer(read(request, true), -1, -1);
+            LogReadInfo read = read(request, true);
+            var data = new FetchResponseData.PartitionData().setRecords(read.fetchedData().records).setHighWatermark(read.highWatermark());
+            read.divergingEpoch().ifPresent(data::setDivergingEpoch);
+            replica.set.on(request.leader).relaying.refer(offer, replica, data);
+            return new Answer(data.setLogStartOffset(read.logStartOffset()), -1, -1);
         } catch (OffsetOutOfRangeException e) {
             MemoryLog log = replica.set.on(request.leader).partition().memory();
             return new Answer(null, log.logEndOffset(), log.logStartOffset());
@@ -206,16 +224,15 @@ final class Fetcher {
     private void handle(Request request, Answer answer) {
         if (!isAt(request))
             return;
-        if (answer.read == null) {
+        if (answer.data == null) {
             MemoryLog log = replica.partition().memory();
             if (answer.logStart > log.logEndOffset())
                 log.startAt(answer.logStart);
             truncate(log, Math.min(answer.outOfRange, log.logEndOffset()));
             return;
         }
-        var data = new FetchResponseData.PartitionData().setRecords(answer.read.fetchedData().records).setHighWatermark(answer.read.highWatermark());
-        answer.read.divergingEpoch().ifPresent(data::setDivergingEpoch);
-        process(data.setLogStartOffset(answer.read.logStartOffset()));
+        replica.relaying.fill(request.leader, answer.data);
+        process(answer.data);
     }
 
     /** Truncates or appends, as a response without an error says. */

@@ -15,6 +15,7 @@ final class Healing {
 
     /** Repairs, and waits for no longer than a healthy cluster takes. Returns true if the cluster is complete. */
     static boolean heal(World world) {
+        world.relays.repair();
         for (Broker broker : world.brokers)
             if (broker.directory.hasFailed() && broker.isRunning())
                 broker.stop();
@@ -103,6 +104,7 @@ final class Healing {
         set.hosted.forEach(HostedReplica::checkIsr);
         heal(world);
         set.guarantee.checkSettledLedger();
+        world.relays.switchOff(); // The following checks decide which follower gets a record when.
         Draining.check(world, set);
         Stalling.check(world, set);
         for (HostedReplica replica : set.hosted)

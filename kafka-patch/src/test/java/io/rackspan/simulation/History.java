@@ -42,6 +42,9 @@ record History(Setup setup, List<Step> steps) {
             steps.addAll(swarm.next());
         if (perils.contains(Peril.CLEANUP) && random.nextInt(3) == 0)
             steps = Cleanup.mixedInto(steps, random, setup);
-        return new History(setup, List.copyOf(steps.subList(0, length)));
+        steps = steps.subList(0, length);
+        if (perils.contains(Peril.RELAY) && setup.level() == 3 && random.nextBoolean())
+            steps = Relays.mixedInto(steps, random, setup);
+        return new History(setup, List.copyOf(steps));
     }
 }

@@ -20,6 +20,7 @@ final class HostedReplica {
     final ReplicaSet set;
     final Disk disk = new Disk();
     final Fetcher fetcher;
+    final Relaying relaying;
     final Writes writes;
     final EndOffsets endOffsets;
     final EarlyRemovals removals;
@@ -34,6 +35,7 @@ final class HostedReplica {
         this.broker = broker;
         this.set = set;
         this.fetcher = new Fetcher(world, this);
+        this.relaying = new Relaying(world, this);
         this.writes = new Writes(world, this);
         this.endOffsets = new EndOffsets(world, this);
         this.removals = new EarlyRemovals(world, this);

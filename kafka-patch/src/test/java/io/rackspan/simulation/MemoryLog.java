@@ -31,6 +31,7 @@ import org.objenesis.instantiator.ObjectInstantiator;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -124,9 +125,14 @@ final class MemoryLog extends UnifiedLog {
         int to = (int) Math.min(end.messageOffset, (long) from + maxLength);
         if (from == to)
             return new FetchDataInfo(metadata(startOffset), MemoryRecords.EMPTY);
+        return new FetchDataInfo(metadata(startOffset), MemoryRecords.readableRecords(batches(disk.entries, from, to)));
+    }
+
+    /** The bytes of the records from one offset to before another. */
+    static ByteBuffer batches(List<Disk.Entry> entries, int from, int to) {
         ByteBuffer buffer = ByteBuffer.allocate((to - from) * 80);
         for (int offset = from; offset < to; offset++) {
-            Disk.Entry entry = disk.entries.get(offset);
+            Disk.Entry entry = entries.get(offset);
             if (!entry.exists())
                 continue;
             MemoryRecords records = records(entry.record());
@@ -136,8 +142,7 @@ final class MemoryLog extends UnifiedLog {
             }
             buffer.put(records.buffer());
         }
-        buffer.flip();
-        return new FetchDataInfo(metadata(startOffset), MemoryRecords.readableRecords(buffer));
+        return buffer.flip();
     }
 
     @Override

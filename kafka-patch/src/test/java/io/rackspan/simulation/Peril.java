@@ -36,7 +36,9 @@ enum Peril {
     UNCLEAN_ELECTION,
 
     /** Retention, DeleteRecords and compaction. {@link Cleanup} adds their steps to a third of the histories. */
-    CLEANUP;
+    CLEANUP,
+    /** The relay is on, is switched, and fails. {@link Relays} adds these steps to half of the histories at level 3. */
+    RELAY;
 
     /** What a cluster survives: all of them. */
     static final Set<Peril> SURVIVED = EnumSet.allOf(Peril.class);

@@ -41,6 +41,9 @@ enum Rule {
     STREAM_CAUGHT_UP("a streaming follower is caught up as of the time when the records that it reports were sent"),
     STREAM_FETCH_SIZE("the unreported records of a stream stay within the follower's fetch size"),
 
+    // of the relay
+    RELAY_CHECKSUM("a follower appends the bytes of a relay only if they have the leader's checksum"),
+
     // of the controller
     ELIGIBLE_NUMBER("replicas that left stay eligible until the ISR has enough replicas"),
     ELIGIBLE_CLEAN("a replica that came back from an unclean shutdown is not eligible"),

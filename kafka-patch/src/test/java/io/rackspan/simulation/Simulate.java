@@ -86,12 +86,16 @@ public final class Simulate {
         long promised = 0;
         long excused = 0;
         long elections = 0;
+        long references = 0;
+        long delivered = 0;
         for (long seed = from; seed <= to; seed++) {
             History history = History.random(seed, LENGTH, perils);
             Simulation.Outcome outcome = Simulation.play(history, broken, null);
             promised += outcome.promised();
             excused += outcome.excused();
             elections += outcome.elections();
+            references += outcome.relayed().references();
+            delivered += outcome.relayed().delivered();
             if (outcome.violation() != null) {
                 History shortened = Shortening.shorten(history, broken);
                 System.out.println("seed " + seed + " of perils " + perils + ", shortened to " + shortened.steps().size() + " steps:");
@@ -102,9 +106,9 @@ public final class Simulate {
             if (System.currentTimeMillis() > next || seed == to) {
                 next = System.currentTimeMillis() + PROGRESS_MS;
                 long done = seed - from + 1;
-                System.out.printf("%d histories of %d steps, %.1f a second, %.1f a second of the processor, %d records promised, %d lost beyond their promise, %d elections%n",
+                System.out.printf("%d histories of %d steps, %.1f a second, %.1f a second of the processor, %d records promised, %d lost beyond their promise, %d elections, %d of %d references delivered%n",
                     done, LENGTH, done * 1e3 / Math.max(1, System.currentTimeMillis() - begun),
-                    done * 1e9 / ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime(), promised, excused, elections);
+                    done * 1e9 / ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime(), promised, excused, elections, delivered, references);
             }
         }
         return true;

@@ -8,8 +8,8 @@ import java.util.Set;
 /** Plays a history, step by step in one thread, and checks what the cluster promises after each. */
 final class Simulation {
 
-    /** What came of a history: the number of promised records, of those lost beyond their promise, of elections, and what was violated, or null. */
-    record Outcome(int promised, int excused, int elections, int stepsDone, Violation violation) { }
+    /** What came of a history: the number of promised records, of those lost beyond their promise, of elections, what was violated, or null, and the use of relays. */
+    record Outcome(int promised, int excused, int elections, int stepsDone, Violation violation, Relays.Use relayed) { }
 
     private Simulation() { }
 
@@ -39,7 +39,7 @@ final class Simulation {
 
     private static Outcome outcome(World world, int done, Violation violation) {
         return new Outcome(world.sets.stream().mapToInt(set -> set.promises.made()).sum(), world.sets.stream().mapToInt(set -> set.promises.excused()).sum(),
-            world.sets.stream().mapToInt(set -> set.registration().leaderEpoch).sum(), done, violation);
+            world.sets.stream().mapToInt(set -> set.registration().leaderEpoch).sum(), done, violation, world.relays.use());
     }
 
     /** What happens in a history, in words. */

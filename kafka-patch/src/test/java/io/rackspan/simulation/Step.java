@@ -30,6 +30,7 @@ record Step(Kind kind, int broker, int choice, int partition) {
         RACK_KILL(2, Peril.CRASH), NEW_DISK(2, Peril.NEW_DISK), FAILOVER(1, Peril.FAILOVER), UNCLEAN_ELECTION(2, Peril.UNCLEAN_ELECTION),
         DEFAULT_RACKS(1, Peril.SETTINGS), EXPIRE(3, Peril.DEGRADE),
         RETENTION(0, Peril.CLEANUP), DELETE_RECORDS(0, Peril.CLEANUP), COMPACT(0, Peril.CLEANUP),
+        SWITCH_RELAY(0, Peril.RELAY), RELAY_FAULT(0, Peril.RELAY),
         STALL(8, null, 3), WATCH(6, null, 3);
 
         final int weight;

@@ -20,6 +20,7 @@ final class World {
     final MockTime time = new MockTime(0, 1_000_000, 0);
     final MetadataLog metadata = new MetadataLog();
     final Network network = new Network();
+    final Relays relays = new Relays(this);
     final SimulatedController controller;
     final List<Broker> brokers = new ArrayList<>();
     /** The partitions of the topic. */
