@@ -59,8 +59,8 @@ final class SimulatedLinks implements FetcherClient {
             case "isReady" -> connections.containsKey(((Node) arguments[0]).id());
             case "connectionFailed" -> failed.contains(((Node) arguments[0]).id());
             case "close" -> connections.remove(Integer.valueOf((String) arguments[0]));
-            case "newClientRequest" -> new ClientRequest((String) arguments[0], (AbstractRequest.Builder<?>) arguments[1],
-                0, "", 0, true, 0, (RequestCompletionHandler) arguments[5]);
+            case "newClientRequest" -> new ClientRequest((String) arguments[0],
+                (AbstractRequest.Builder<?>) arguments[1], 0, "", 0, true, 0, (RequestCompletionHandler) arguments[5]);
             case "send" -> send((ClientRequest) arguments[0]);
             default -> throw new UnsupportedOperationException(method);
         };

@@ -104,7 +104,8 @@ public final class SimulatedRelay {
     public void offer(int leader, FetchRequestData request) {
         Mate mate = mates.computeIfAbsent(leader, added -> {
             SimulatedLinks links = new SimulatedLinks(broker, host, time);
-            return new Mate(new RelayClient(leader, links, view, METERS, server::appended, time, new LogContext()), links);
+            var client = new RelayClient(leader, links, view, METERS, server::appended, time, new LogContext());
+            return new Mate(client, links);
         });
         mate.client.review(Set.of(id.topicPartition()), true);
         mate.client.prepare();
