@@ -18,8 +18,7 @@ ENABLE = "replica.fetch.relay.enable"
 _COPIED = "kafka_server_ReplicaManager_RelayBytesInPerSec_total"
 _FALLBACKS = "kafka_server_ReplicaManager_RelayFallbacksPerSec_total"
 _BYTES = ""  # the key of the copied bytes among the reasons for fallbacks
-_SCRAPE_SECONDS = 10.0
-_RESUME_SECONDS = 90.0  # several times the pause of a follower after a fallback
+_RESUME_SECONDS = 120.0  # far above the pause after a fallback, because a saturated broker serves its metrics slowly
 
 
 def require_relay(spec: ClusterSpec, min_racks: int, level: int) -> None:
@@ -73,17 +72,18 @@ def busiest_relay(cluster: KafkaCluster, rack: str) -> str:
     """
     cluster.backend.enter()
     nodes = [node for node in cluster.select("brokers") if node.node.rack == rack]
-    before = {node.name: _meters(node)[_BYTES] for node in nodes}
+    first: dict[str, int] = {}
 
     def relaying() -> str | Pending:
-        copied = {node.name: _meters(node)[_BYTES] - before[node.name] for node in nodes}
+        now = {node.name: _meters(node)[_BYTES] for node in nodes}
+        copied = {name: size - first.setdefault(name, size) for name, size in now.items()}
         return min(copied, key=copied.__getitem__) if any(copied.values()) else Pending("no broker copies from another")
 
-    return wait_for(f"a relay in rack {rack} to be used", relaying, _RESUME_SECONDS, every=1)
+    return wait_for(f"a relay in rack {rack} to be used", relaying, _RESUME_SECONDS, every=0.5)
 
 
 def _meters(node: KafkaNode) -> Counter[str]:
-    samples = scrape(node.node, _SCRAPE_SECONDS)
+    samples = scrape(node.node)
     counts = Counter({sample.labels["reason"]: int(sample.value) for sample in samples if sample.name == _FALLBACKS})
     counts[_BYTES] = int(total(samples, _COPIED))
     return counts

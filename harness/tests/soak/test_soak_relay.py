@@ -72,6 +72,20 @@ def test_the_counters_continue_across_a_restart_and_a_silent_broker(monkeypatch:
     assert counters.take() == {"bytes": 5, "fallbacks": {}}
 
 
+def test_a_fault_waits_for_new_copies_and_for_slow_metrics(monkeypatch: pytest.MonkeyPatch) -> None:
+    nodes = [SimpleNamespace(name=name, node=SimpleNamespace(rack=name[0])) for name in ("a1", "a2", "b1")]
+    cluster = SimpleNamespace(select=lambda _: nodes, backend=SimpleNamespace(enter=lambda: None))
+    answers: dict[str, list[int | None]] = {"a1": [None, 0, 5], "a2": [900, 900]}
+
+    def meters(node: SimpleNamespace) -> Counter[str]:
+        if (copied := answers[node.name].pop(0)) is None:
+            raise RackspanError("no metrics", observed="timed out", do="")
+        return Counter({"": copied})
+
+    monkeypatch.setattr(relay, "_meters", meters)
+    assert relay.busiest_relay(cast(Any, cluster), "a") == "a2"
+
+
 def stored(folder: Path, *copied: int) -> Soak:
     soak = soak_of(*(_GOOD | {"relay": {"bytes": size, "fallbacks": {"silent": 2, "late": 1}}} for size in copied))
     soak.origin["relay"] = "on"
