@@ -27,6 +27,8 @@ record History(Setup setup, List<Step> steps) {
     }
 
     static History random(long seed, int length, Set<Peril> perils) {
+        if (perils.contains(Peril.RELAY))
+            return Relays.history(seed, length);
         Random random = new Random(seed);
         Set<Peril> chosen = Swarm.some(random, perils);
         Setup setup = Setup.random(random, chosen);
@@ -42,9 +44,6 @@ record History(Setup setup, List<Step> steps) {
             steps.addAll(swarm.next());
         if (perils.contains(Peril.CLEANUP) && random.nextInt(3) == 0)
             steps = Cleanup.mixedInto(steps, random, setup);
-        steps = steps.subList(0, length);
-        if (perils.contains(Peril.RELAY) && setup.level() == 3 && random.nextBoolean())
-            steps = Relays.mixedInto(steps, random, setup);
-        return new History(setup, List.copyOf(steps));
+        return new History(setup, List.copyOf(steps.subList(0, length)));
     }
 }

@@ -37,9 +37,9 @@ enum Peril {
 
     /** Retention, DeleteRecords and compaction. {@link Cleanup} adds their steps to a third of the histories. */
     CLEANUP,
-    /** The relay is on, is switched, and fails. {@link Relays} adds these steps to half of the histories at level 3. */
+    /** Selects the histories of {@link Relays} instead, which have all other perils too. Others would have too few references. */
     RELAY;
 
-    /** What a cluster survives: all of them. */
-    static final Set<Peril> SURVIVED = EnumSet.allOf(Peril.class);
+    /** What a cluster survives in the ordinary histories. */
+    static final Set<Peril> SURVIVED = EnumSet.complementOf(EnumSet.of(RELAY));
 }

@@ -6,14 +6,12 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+import io.rackspan.Seeds;
 import io.rackspan.relay.SimulatedRelay;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.Set;
-import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -24,18 +22,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @ExtendWith(Quiet.class)
 final class RelayHistoriesTest {
 
-    private static final int HISTORIES = 25;
-
-    private static Setup setup(String racks) {
-        List<Integer> replicas = IntStream.rangeClosed(1, racks.length()).boxed().toList();
-        return new Setup(List.of(racks.split("")), replicas, 2, 2, 3, 1, Set.of());
-    }
+    private static final int HISTORIES = 45;
 
     /** Broker 2 reports a record of broker 1, and gets this fault while the reference to it is on its way to 3. */
     private static History scripted(Relays.Fault fault, boolean streams) {
         String written = "PRODUCE 1 0, FETCH 2 1, FETCH 2 1, ";
         String referred = streams ? "FETCH 3 4097, " + written : written + "SEND_FETCH 3 1, DELIVER 1 0, ";
-        return new History(setup("abb"), History.steps("SWITCH_RELAY 1 0, FETCH 2 1, FETCH 3 1, " + referred +
+        return new History(Relays.setup("abb"), History.steps("SWITCH_RELAY 1 0, FETCH 2 1, FETCH 3 1, " + referred +
             "RELAY_FAULT 2 " + fault.ordinal() + ", DELIVER 1 0"));
     }
 
@@ -48,28 +41,15 @@ final class RelayHistoriesTest {
 
     @Test
     void randomHistoriesHaveDeliveredAndUndeliveredReferences() {
-        for (String racks : List.of("aabb", "aabbcc", "abbb")) {
-            int references = 0;
-            int delivered = 0;
-            for (long seed = 0; seed < HISTORIES; seed++) {
-                Relays.Use use = play(random(seed, setup(racks)));
-                references += use.references();
-                delivered += use.delivered();
-            }
-            String counts = racks + ": " + delivered + " of " + references + " references were delivered";
-            System.out.println(counts);
-            assertTrue(delivered > HISTORIES && references - delivered > HISTORIES / 2, counts);
+        int references = 0;
+        int delivered = 0;
+        for (long seed : Seeds.take(HISTORIES)) {
+            Relays.Use use = play(Relays.history(seed, Simulate.LENGTH));
+            references += use.references();
+            delivered += use.delivered();
         }
-    }
-
-    private static History random(long seed, Setup setup) {
-        Random random = new Random(seed);
-        Swarm swarm = new Swarm(random, setup, Swarm.some(random, Peril.SURVIVED));
-        List<Step> steps = new ArrayList<>();
-        while (steps.size() < Simulate.LENGTH) {
-            steps.addAll(swarm.next());
-        }
-        return new History(setup, Relays.mixedInto(Cleanup.mixedInto(steps, random, setup), random, setup));
+        assertTrue(delivered > 2 * HISTORIES && references - delivered > HISTORIES / 2,
+            delivered + " of " + references + " references were delivered");
     }
 
     @ParameterizedTest

@@ -11,6 +11,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.stream.IntStream;
 
 /** The relay's setting and faults on all brokers of a cluster, and the steps that change them. */
 final class Relays {
@@ -36,6 +38,8 @@ final class Relays {
     record Use(int references, int delivered) {
     }
 
+    private static final List<String> LAYOUTS = List.of("aabb", "aabbcc", "abbb");
+
     /** True while a relay fetches for a mate that waits. */
     boolean isRelayFetching;
 
@@ -53,8 +57,26 @@ final class Relays {
         this.clusterMs = world.time.milliseconds();
     }
 
+    /** A cluster with a replica on each broker. The letters are the racks of brokers 1, 2 and so on. */
+    static Setup setup(String racks) {
+        List<Integer> replicas = IntStream.rangeClosed(1, racks.length()).boxed().toList();
+        return new Setup(List.of(racks.split("")), replicas, 2, 2, 3, 1, Set.of());
+    }
+
+    /** A history of that many ordinary steps, and those of the relay. Consecutive seeds take the layouts in turn. */
+    static History history(long seed, int length) {
+        Setup setup = setup(LAYOUTS.get(Math.floorMod(seed, LAYOUTS.size())));
+        Random random = new Random(seed);
+        Swarm swarm = new Swarm(random, setup, Swarm.some(random, Peril.SURVIVED));
+        List<Step> steps = new ArrayList<>();
+        while (steps.size() < length) {
+            steps.addAll(swarm.next());
+        }
+        return new History(setup, mixedInto(Cleanup.mixedInto(steps, random, setup), random, setup));
+    }
+
     /** The same steps after one that turns the relay on everywhere, and with some of these in between. */
-    static List<Step> mixedInto(List<Step> steps, Random random, Setup setup) {
+    private static List<Step> mixedInto(List<Step> steps, Random random, Setup setup) {
         int distance = random.nextBoolean() ? 20 : 60;
         List<Step> mixed = new ArrayList<>(List.of(new Step(Step.Kind.SWITCH_RELAY, 1, 0)));
         for (Step step : steps) {

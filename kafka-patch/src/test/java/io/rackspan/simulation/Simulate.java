@@ -71,8 +71,9 @@ public final class Simulate {
 
     /** The first history that violates something without this rule, and nothing with it; null if there is none. */
     static Finding find(Rule rule, long from, long to, Set<Peril> perils) {
+        Set<Peril> needed = rule == Rule.RELAY_CHECKSUM ? Set.of(Peril.RELAY) : perils;
         for (long seed = from; seed <= to; seed++) {
-            History history = History.random(seed, LENGTH, perils);
+            History history = History.random(seed, LENGTH, needed);
             Violation violation = Simulation.play(history, Set.of(rule), null).violation();
             if (violation != null && Simulation.play(history, Set.of(), null).violation() == null)
                 return new Finding(seed - from + 1, violation);

@@ -61,7 +61,7 @@ final class Swarm {
         Set<Peril> chosen = EnumSet.noneOf(Peril.class);
         boolean all = random.nextInt(4) == 0;
         for (Peril peril : perils)
-            if (peril == Peril.CLEANUP || peril == Peril.RELAY || random.nextInt(3) > 0 || all)
+            if (peril == Peril.CLEANUP || random.nextInt(3) > 0 || all)
                 chosen.add(peril);
         return chosen;
     }
