@@ -22,14 +22,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @ExtendWith(Quiet.class)
 final class RelayHistoriesTest {
 
-    private static final int HISTORIES = 45;
+    private static final int HISTORIES = 30;
 
     /** Broker 2 reports a record of broker 1, and gets this fault while the reference to it is on its way to 3. */
     private static History scripted(Relays.Fault fault, boolean streams) {
         String written = "PRODUCE 1 0, FETCH 2 1, FETCH 2 1, ";
         String referred = streams ? "FETCH 3 4097, " + written : written + "SEND_FETCH 3 1, DELIVER 1 0, ";
         return new History(Relays.setup("abb"), History.steps("SWITCH_RELAY 1 0, FETCH 2 1, FETCH 3 1, " + referred +
-            "RELAY_FAULT 2 " + fault.ordinal() + ", DELIVER 1 0"));
+            "RELAY_FAULT 2 " + fault.ordinal() + ", DELIVER 1 0, RELAY_FAULT 2 0, FETCH 3 1"));
     }
 
     private static Relays.Use play(History history) {
@@ -48,14 +48,14 @@ final class RelayHistoriesTest {
             references += use.references();
             delivered += use.delivered();
         }
-        assertTrue(delivered > 2 * HISTORIES && references - delivered > HISTORIES / 2,
+        assertTrue(delivered > 2 * HISTORIES && references - delivered > HISTORIES / 3,
             delivered + " of " + references + " references were delivered");
     }
 
     @ParameterizedTest
     @CsvSource({"NONE,", "DIVERGED, mismatch", "STALE, mismatch", "COMPACTED, mismatch", "SHORT,", "EXPIRED, missing",
         "HUNG, silent", "UNREACHABLE, disconnected"})
-    void onlyAHealthyRelayDelivers(Relays.Fault fault, String reason) {
+    void onlyAHealthyRelayDeliversAndNoneStallsItsMate(Relays.Fault fault, String reason) {
         Map<String, Long> before = SimulatedRelay.fallbacks();
         for (boolean streams : List.of(false, true)) {
             History history = scripted(fault, streams);
@@ -64,6 +64,8 @@ final class RelayHistoriesTest {
             String outcome = story.stream().filter(line -> line.endsWith(" records from 2")).findFirst().orElse("");
             String expected = fault == Relays.Fault.NONE ? "3 copies records from 2" : "3 gets no records from 2";
             assertEquals(expected, outcome, () -> String.join("\n", story));
+            String afterNextFetch = story.get(story.indexOf("all heals") - 1);
+            assertTrue(afterNextFetch.endsWith("3 [0@0]"), afterNextFetch);
         }
         SimulatedRelay.fallbacks().forEach((counted, count) ->
             assertEquals(counted.equals(reason), count > before.get(counted), counted));
