@@ -33,6 +33,11 @@ def topic_acl(user: str, topic: str, operation: AclOperation) -> AclBinding:
     return _acl(user, ResourceType.TOPIC, topic, operation)
 
 
+def cluster_action(user: str) -> AclBinding:
+    """The ACL that a broker needs."""
+    return _acl(user, ResourceType.BROKER, "kafka-cluster", AclOperation.CLUSTER_ACTION)
+
+
 def all_transactional_ids(user: str) -> AclBinding:
     """An ACL that allows a user to describe every transaction."""
     return _acl(user, ResourceType.TRANSACTIONAL_ID, "*", AclOperation.DESCRIBE)

@@ -6,6 +6,8 @@ import socket
 import ssl
 import struct
 import uuid
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 
 from kafka.record.default_records import DefaultRecordBatchBuilder
@@ -13,10 +15,11 @@ from kafka.record.default_records import DefaultRecordBatchBuilder
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.security import password, trust_file
 from harness.common.wait import Pending, wait_for
+from harness.spec.topology import SECURE_PORT
 
 MIN_REPLICAS_TAG, MIN_RACKS_TAG = 10000, 10001
 _PRODUCE, _METADATA, _SASL_HANDSHAKE, _WRITE_TXN_MARKERS, _SASL_AUTHENTICATE = 0, 3, 17, 27, 36
-_INIT_PRODUCER_ID = 22
+_FETCH, _INIT_PRODUCER_ID = 1, 22
 _CORRELATION = 7
 _SECONDS = 30
 _NOWHERE = b"nowhere"
@@ -32,8 +35,24 @@ class TopicMetadata:
 
 def topic_metadata(cluster: KafkaCluster, user: str, topic: str) -> TopicMetadata:
     """The metadata of a topic as a user receives it. Raises OSError, struct.error for malformed answers."""
+    with _logged_in(cluster, user, cluster.plan.secure_bootstrap.split(",")[0]) as s:
+        wanted = uuid.UUID(int=0).bytes + _compact(topic.encode()) + b"\0"
+        return _topic(_ask(s, _METADATA, 12, b"\2" + wanted + b"\0\0\0", flexible=True))
+
+
+def fetch_with_fields(cluster: KafkaCluster, user: str, broker: str, fields: dict[int, bytes]) -> tuple[int, bytes]:
+    """Sends a user's fetch without partitions, with these tagged fields. Returns the error code and the response."""
+    tags = varint(len(fields)) + b"".join(varint(tag) + varint(len(v)) + v for tag, v in sorted(fields.items()))
+    body = struct.pack(">iiibii", 0, 1, 1 << 20, 0, 0, -1) + b"\1\1\1" + tags  # no session, topics or rack
+    with _logged_in(cluster, user, f"{cluster.plan.node(broker).address}:{SECURE_PORT}") as s:
+        answer = _ask(s, _FETCH, 17, body, flexible=True)
+    return struct.unpack_from(">ih", answer)[1], answer
+
+
+@contextmanager
+def _logged_in(cluster: KafkaCluster, user: str, endpoint: str) -> Iterator[socket.socket]:
     context = ssl.create_default_context(cafile=str(trust_file(cluster.folder)))
-    address, _, port = cluster.plan.secure_bootstrap.split(",")[0].partition(":")
+    address, _, port = endpoint.partition(":")
     with (
         socket.create_connection((address, int(port)), _SECONDS) as plain,
         context.wrap_socket(plain, server_hostname=address) as s,
@@ -42,8 +61,7 @@ def topic_metadata(cluster: KafkaCluster, user: str, topic: str) -> TopicMetadat
         word = f"\0{user}\0{password(cluster.folder, user)}".encode()
         answer = _ask(s, _SASL_AUTHENTICATE, 0, struct.pack(">i", len(word)) + word)
         assert answer[:2] == b"\0\0", f"{user} may not enter: {answer!r}"
-        wanted = uuid.UUID(int=0).bytes + _compact(topic.encode()) + b"\0"
-        return _topic(_ask(s, _METADATA, 12, b"\2" + wanted + b"\0\0\0", flexible=True))
+        yield s
 
 
 def produce_nowhere(bootstrap: str, version: int, tags: bytes) -> int | None:

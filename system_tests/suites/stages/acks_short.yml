@@ -18,6 +18,7 @@ acks_short:
     - ../../frameworks/slow_follower_test.py  # acks/read_your_writes_test
     - ../../frameworks/spark_test.py  # rack_down_test, with other clients
     - ../../monitoring/alerts_test.py  # harness/tests/distribution/test_alerts.py
+    - ../../relay  # RelayClientTest and RelayServerTest, of JUnit
     - ../../sanity/networks_test.py  # harness/tests/network/test_netns_cluster.py
     - ../../security/secured_test.py  # harness/tests/tools/test_every_script.py
     - ../../sites/traffic_test.py  # TrafficTest and RelaysTest, of JUnit
