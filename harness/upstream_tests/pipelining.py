@@ -16,29 +16,40 @@ PIPELINING_LEVEL = 3
 READ_AHEAD, STREAMS, TRANSACTIONS = "read-ahead", "streams", "transactions"
 
 _SOURCES = Path("kafka-patch/src/main/kafka_2.13/java/io/rackspan")
-_ANY_TOPIC = {"rules.minRacks(partition.topic()) > 1": "true"}
 
 
 def pipelining_jar(libs: Path, jar: Path) -> Path:
     """Writes the jar and returns it. Raises RackspanError."""
+    return front_jar(pipelining_edits(), libs, jar, "--pipelining")
+
+
+def pipelining_edits() -> dict[Path, dict[str, str]]:
+    """The replacements in each source file."""
     sources = project_root() / _SOURCES
-    edits = {
+    return {
         sources / "network/ProduceReadAhead.java": {
-            **_ANY_TOPIC,
-            "rules.requiresRacksOrIsDegraded(topic)": "true",
+            "rules.applies(Rule.READ_AHEAD, partition.topic())": _by_level("Rule.READ_AHEAD"),
+            "rules.applies(Rule.DUPLICATE_GUARDS, topic)": _by_level("Rule.DUPLICATE_GUARDS"),
             "isEnabled.test(PipeliningConfigs.READ_AHEAD_NON_IDEMPOTENT_ENABLE)": "true",
             "qualifies && crowds": "false",
             "rate.mark();": f"rate.mark(); {_record_use(READ_AHEAD)}",
         },
         sources / "replication/StreamingEndPoint.java": {
-            **_ANY_TOPIC,
+            "rules.applies(rule, each.topic())": _by_level("rule"),
             "config.getInt(PipeliningConfigs.FETCH_STREAM_MIN_RTT_MS)": "0",
             "return accepted;": f"if (withRecords > 0) {_record_use(STREAMS)} return accepted;",
         },
-        sources / "transaction/TransactionPipelining.java": {"rules.requiresRacks()": "true"},
+        sources / "transaction/TransactionPipelining.java": {
+            "RackRules.of(metadata).applies(Rule.TRANSACTION_PIPELINING)": (
+                "Rule.TRANSACTION_PIPELINING.isAvailable(RackRules.of(metadata).level())"
+            )
+        },
         sources / "transaction/EarlyAppends.java": {"rate.mark();": f"rate.mark(); {_record_use(TRANSACTIONS)}"},
     }
-    return front_jar(edits, libs, jar, "--pipelining")
+
+
+def _by_level(rule: str) -> str:
+    return f"{rule}.isAvailable(rules.level())"
 
 
 def _record_use(feature: str) -> str:

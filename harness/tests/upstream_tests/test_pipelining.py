@@ -7,6 +7,13 @@ import pytest
 
 from harness.common.errors import Exit
 from harness.tests.support.commands import rackspan
+from harness.upstream_tests.pipelining import pipelining_edits
+
+
+def test_the_sources_have_every_text_that_is_replaced() -> None:
+    for source, replacements in pipelining_edits().items():
+        text = source.read_text(encoding="utf-8")
+        assert [old for old in replacements if old not in text] == [], source
 
 
 @pytest.mark.timeout(900)
