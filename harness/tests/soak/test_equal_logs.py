@@ -66,6 +66,13 @@ def test_compaction_explains_only_replaced_records_tombstones_and_transactions_i
         assert are_equal([[removable + _SECOND + _LAST], [_SECOND, _LAST]])
 
 
+def test_compaction_may_remove_a_marker_or_leave_its_batch_empty() -> None:
+    marker = bytearray(batch(0, "m", transactional=True, key=struct.pack(">hh", 0, 1), value=bytes(6)))
+    marker[22] |= 0x20  # the attribute of a control batch
+    empty = batch(0, "-", transactional=True)
+    assert are_equal([[bytes(marker) + _SECOND + _LAST], [empty + _SECOND, _LAST], [_SECOND, _LAST]])
+
+
 @pytest.mark.parametrize(
     "other", [{"value": b"other"}, {"timestamp": 6}, {"headers": [("h", b"")]}, {"epoch": 1}, {"producer": 8}]
 )
