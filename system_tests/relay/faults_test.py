@@ -22,7 +22,7 @@ from system_tests.relay import meters
 from system_tests.relay.trials import ON, RelayTest, Trials, wait_out_of_sync
 from system_tests.replication.streams_test import STREAMS
 
-LAYOUTS = {3: "a:1,c:2,b:2"}  # by the number of racks; b has the brokers 4 and 5
+LAYOUTS = {2: "a:3,b:2", 3: "a:1,c:2,b:2"}  # by the number of racks; b has the brokers 4 and 5
 ASSIGNMENT = [[1, 2, 3, 4, 5], [3, 1, 2, 4, 5]]
 RECONNECT_S = 33  # After 30 s the mate gives up its request to the relay, and connects again.
 
