@@ -38,7 +38,7 @@ class RelayFalseAlarms(RelayTest):
     """Two sites of two brokers, 20 ms apart."""
 
     @needs_networks
-    @matrix(limits=["default"])  # type: ignore[untyped-decorator]  # ducktape has no types
+    @matrix(limits=["raised", "default"])  # type: ignore[untyped-decorator]  # ducktape has no types
     def test_the_relay_stays_in_use(self, limits: str) -> dict[str, Any]:
         """A busy machine exceeds the default lag limit, so fallbacks and removals are then only counted."""
         is_strict = limits == "raised"
