@@ -21,6 +21,7 @@ from harness.common.paths import project_root
         ("d2a541629b", "harness.runner.session"),
         ("20069cf", "harness.ducktape_support.session"),
         ("18fb57f6", "harness.ducktape_support.session"),
+        ("51e7c603", "harness.ducktape_support.session"),
     ],
 )
 def test_the_sanity_test_and_the_outage_plan_of_a_release_pass(release: str, runner: str, tmp_path: Path) -> None:

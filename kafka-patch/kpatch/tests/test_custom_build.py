@@ -4,6 +4,7 @@
 
 import difflib
 import json
+import shutil
 import subprocess
 import zipfile
 from pathlib import Path
@@ -134,6 +135,16 @@ def test_a_build_on_rackspan_changes_only_what_the_patch_affects(tmp_path):
     own = paths.BUILD / "dist" / f"rackspan-kafka_2.13-{UP.version}-{UP.build}"
     ours, theirs = (json.loads((side / "rackspan.json").read_text())["jars"] for side in (own, home))
     assert ours[f"kafka_2.13-{UP.version}.jar"] == theirs[f"kafka_2.13-{UP.version}.jar"]
+
+
+def test_a_patch_folder_of_an_earlier_release_still_builds(tmp_path):
+    """Git made the patch in that release's work tree, and the lines of its file have moved since."""
+    folder = shutil.copytree(Path(__file__).with_name("data") / "patches-of-4.3.1-4", tmp_path / "patches")
+    assert build(folder, "rackspan") == 0
+    home, package = tmp_path / "custom/my-fix/current", "org/apache/kafka/storage/internals/log"
+    assert b"Discarding the records" in entry(home, "kafka-storage", f"{package}/Notices.class")
+    log = entry(home, "kafka-storage", f"{package}/UnifiedLog.class")
+    assert b"log/Notices" in log and b"sizeWithoutLock" in log
 
 
 def test_the_generator_writes_the_official_sources():
