@@ -52,4 +52,5 @@ class Limit:
 PUBLISHED = (
     Limit({"load": "saturating", "operations": (NARROW,)}, "longest wait s", 2.5),
     Limit({"load": "saturating", "operations": (NARROW,)}, "follower lag s", 4),
+    Limit({"load": "saturating", "size": 999_000, "operations": (NARROW,)}, "read delay s", 2),
 )

@@ -54,6 +54,11 @@ def test_a_limit_needs_its_whole_condition(draw: Draw) -> None:
     assert outcome({WAIT: 4}, {WAIT: 4}, draw=draw).verdict == WORSE
 
 
+@pytest.mark.parametrize(("size", "delay", "verdict"), [(999_000, 4, LIMITED), (999_000, 4.1, WORSE), (100, 4, WORSE)])
+def test_only_large_records_may_be_read_later(size: int, delay: float, verdict: str) -> None:
+    assert outcome(*[{"read delay s": delay}] * 2, draw=replace(NARROWED, size=size)).verdict == verdict
+
+
 def test_the_limits_of_a_narrowing_link_hold_on_every_seed() -> None:
     draws = [draw_of(seed, number) for seed in seeds(10) for number in range(1, BLOCK + 1)]
     allowed = [draw for draw in draws if outcome({WAIT: 5, LAG: 8}, draw=draw).passes]
