@@ -8,6 +8,7 @@ from collections.abc import Collection
 from datetime import datetime
 
 from harness.admin.topics import Topics
+from harness.cluster.cluster_view import Partition
 from harness.common.wait import Pending, pause, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.recording.log_errors import Allowed
@@ -19,6 +20,7 @@ TWO_RACKS = {"min_insync_replicas": 2, "min_insync_racks": 2}
 TWO_SITES = {"min_insync_replicas": 1, "min_insync_racks": 2}
 EVERY_ORDER = [[1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]]  # an assignment of three brokers
 _OBSERVED_S = 5.0  # many heartbeat intervals: time for an election that must not happen
+_ELECTED = "a replica that may lack acknowledged records was elected"
 
 EARLY_ASSIGNMENT = Allowed(
     r"AssignmentsManager id=\d+\] handleResponse: .* STALE_BROKER_EPOCH\. Retrying\."
@@ -65,14 +67,28 @@ def wait_leaders(kafka: KafkaRacks, *topics: str) -> None:
 
 
 def expect_no_leader(kafka: KafkaRacks, *names: str) -> None:
-    """Checks for some seconds that these topics, or partitions such as orders-0, get no leader."""
+    """Checks for some seconds that these topics, or partitions such as orders-0, get no leader.
+
+    A killed broker leads until its session ends, so the seconds start after that. No running broker may lead meanwhile.
+    """
+
+    def fenced() -> bool | Pending:
+        led, running = _led(kafka, names), {broker.node.id for broker in kafka.running()}
+        assert running.isdisjoint(p.leader for p in led), f"{_ELECTED}: {led}"
+        return Pending(f"still led: {led}") if led else True
+
+    wait_for("killed leaders to be fenced", fenced, SECONDS, every=0.3, at_once=AssertionError)
     end = time.monotonic() + _OBSERVED_S
     while time.monotonic() < end:
-        named = [p for p in kafka.kafka.view().partitions if p.topic in names or f"{p.topic}-{p.partition}" in names]
-        assert named, f"the cluster has none of {names}"
-        led = [p for p in named if p.leader >= 0]
-        assert not led, f"a replica that may lack acknowledged records was elected: {led}"
         pause(0.5)
+        led = _led(kafka, names)
+        assert not led, f"{_ELECTED}: {led}"
+
+
+def _led(kafka: KafkaRacks, names: Collection[str]) -> list[Partition]:
+    named = [p for p in kafka.kafka.view().partitions if p.topic in names or f"{p.topic}-{p.partition}" in names]
+    assert named, f"the cluster has none of {names}"
+    return [p for p in named if p.leader >= 0]
 
 
 def degrade(topics: Topics, topic: str, duration: str) -> None:

@@ -125,7 +125,7 @@ class Readiness(RackTest):
             _start(kafka, "ctrl-2", "a1")
             for name in ("ctrl-1", "ctrl-2", "a1"):
                 _wait(kafka, name, _READY)
-            assert outages.leaderless(kafka) == ["orders-0"]
+            outages.expect_no_leader(kafka, "orders")
             _start(kafka, "b1")
             _wait(kafka, "b1", _READY)
 
