@@ -48,7 +48,9 @@ ELSEWHERE = {
     "./rackspan run": "main job",
     "./rackspan build --patches my-patches --name acme": "installed wheel",
     "./rackspan run --distribution acme": "installed wheel",
+    "gradle customDist -Ppatches=FOLDER -PbuildName=NAME -Pon=stock": "installed wheel, through `build --patches`",
     "./rackspan verify-stock": "upstream tests",
+    "./rackspan verify-stock --distribution acme": "test_patch_tests.py",
     "./rackspan soak --against stock --seed 1": "differential campaign",
     "./rackspan soak --relay --cycles 1 --seed 1 --faults relay": "relay soak 2+2",
     "./rackspan bench scorecard --seed 1": "scorecard",
@@ -69,6 +71,8 @@ ELSEWHERE = {
     ".venv/bin/python -m system_tests.labs.kubernetes_lab up": "Kubernetes, which starts the same lab",
     ".venv/bin/python -m system_tests.labs.kubernetes_stage --attach install zone": "Kubernetes, with all phases",
     "bin/kafka-delete-records.sh --bootstrap-server HOST:9092 --offset-json-file offsets.json": "full_disk_test.py",
+    "bin/kafka-transactions.sh --bootstrap-server HOST:9092 abort --topic my-topic --partition 0 "
+    "--start-offset OFFSET": "test_every_script.py",
     "bin/kafka-racks.sh roll --bootstrap-server HOST:9092 --exec '": "systemd, with the following lines",
 }
 
