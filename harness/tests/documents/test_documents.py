@@ -72,7 +72,7 @@ ELSEWHERE = {
     ".venv/bin/python -m system_tests.labs.kubernetes_stage --attach install zone": "Kubernetes, with all phases",
     "bin/kafka-delete-records.sh --bootstrap-server HOST:9092 --offset-json-file offsets.json": "full_disk_test.py",
     "bin/kafka-transactions.sh --bootstrap-server HOST:9092 abort --topic my-topic --partition 0 "
-    "--start-offset OFFSET": "test_every_script.py",
+    "--start-offset OFFSET": "hanging_transaction_test.py",
     "bin/kafka-racks.sh roll --bootstrap-server HOST:9092 --exec '": "systemd, with the following lines",
 }
 
