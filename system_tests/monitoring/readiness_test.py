@@ -126,6 +126,7 @@ class Readiness(RackTest):
             for name in ("ctrl-1", "ctrl-2", "a1"):
                 _wait(kafka, name, _READY)
             outages.expect_no_leader(kafka, "orders")
+            assert outages.leaderless(kafka) == ["orders-0"]
             _start(kafka, "b1")
             _wait(kafka, "b1", _READY)
 
