@@ -27,6 +27,7 @@ from harness.tests.support.bare_hosts import Hosts, hosts_of
 from harness.tests.support.limits import STUCK
 
 REMOTE = [pytest.param(name, marks=pytest.mark.variant) for name in ("ssh", "docker")]
+PYTHON = str(Path(sys.executable).resolve())  # SSH machines hide /var/tmp, where the virtual environment may be
 TALK = "import socket, sys; s = socket.create_connection((sys.argv[1], 7000), 2); print(s.recv(9).decode())"
 LISTEN = """import socket, sys
 s = socket.create_server((sys.argv[1], 7000))
@@ -105,7 +106,7 @@ def test_a_process_writes_its_log_and_is_paused_and_killed(hosts: Hosts) -> None
 def test_hosts_and_the_driver_reach_each_other(hosts: Hosts) -> None:
     """The address is the host's own: a process there can listen on it, and all others can connect to it."""
     address = hosts.plan.node("b1").address
-    inside = ["perl", "-e"] if hosts.backend.name == "docker" else [sys.executable, "-c"]
+    inside = ["perl", "-e"] if hosts.backend.name == "docker" else [PYTHON, "-c"]
     listen, talk = (LISTEN_PERL, TALK_PERL) if hosts.backend.name == "docker" else (LISTEN, TALK)
     process = hosts.start("b1", *inside, listen, address)
 
@@ -125,7 +126,7 @@ def test_a_cut_drops_all_packets_until_it_is_healed(hosts: Hosts) -> None:
     if Capability.CUT not in hosts.backend.capabilities:
         pytest.skip(f"the backend {hosts.backend.name} has no cuts")
     address = hosts.plan.node("b1").address
-    inside = ["perl", "-e"] if hosts.backend.name == "docker" else [sys.executable, "-c"]
+    inside = ["perl", "-e"] if hosts.backend.name == "docker" else [PYTHON, "-c"]
     listen, talk = (LISTEN_PERL, TALK_PERL) if hosts.backend.name == "docker" else (LISTEN, TALK)
     listener = hosts.start("b1", *inside, listen, address)
 
