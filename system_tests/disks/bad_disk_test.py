@@ -14,17 +14,14 @@ from harness.faults.power import power_cut
 from harness.recording.log_errors import Allowed
 from system_tests.lib import acks, outages
 from system_tests.lib.base import PATIENT, RackTest
-from system_tests.lib.mounted_disks import add_second_disk, directory_gauge, needs_disks, wait_warning
+from system_tests.lib.mounted_disks import DISK_FAILED, add_second_disk, directory_gauge, needs_disks, wait_warning
 from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS
 from system_tests.lib.writers import Writers
 
 _ERRORS = "kafka_network_RequestMetrics_Errors_total"
 _ALLOWED = (
     *outages.ALLOWED,
-    Allowed(
-        r"Input/output error|Read-only file system|KafkaStorageException|KAFKA_STORAGE_ERROR|offline log dir|/second",
-        "the disk has failed",
-    ),
+    DISK_FAILED,
     Allowed("Could not find offset index file", "a power cut loses files that were never flushed"),
 )
 

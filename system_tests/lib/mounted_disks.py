@@ -13,10 +13,16 @@ from harness.cluster.node import KafkaNode
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.file_system import mount_disks
+from harness.recording.log_errors import Allowed
 from harness.recording.metrics import scrape
 from system_tests.lib.kafka_racks import ask
 from system_tests.lib.networks import Test
 from system_tests.lib.outages import SECONDS
+
+DISK_FAILED = Allowed(
+    r"Input/output error|Read-only file system|KafkaStorageException|KAFKA_STORAGE_ERROR|offline log dir|/second",
+    "the disk has failed",
+)
 
 
 def needs_disks(file_system: FileSystem) -> Callable[[Test], Test]:

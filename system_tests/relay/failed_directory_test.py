@@ -9,19 +9,14 @@ from harness.cluster.node import KafkaNode
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.file_system import disk_failed
-from harness.recording.log_errors import Allowed
 from system_tests.lib import outages
-from system_tests.lib.mounted_disks import add_second_disk, needs_disks
+from system_tests.lib.mounted_disks import DISK_FAILED, add_second_disk, needs_disks
 from system_tests.lib.outages import SECONDS
 from system_tests.relay import meters
 from system_tests.relay.trials import ON, SECOND_DIRECTORY, RelayTest, Trials
 
 TOPICS = {"fetched": [1, 3, 4], "streamed": [2, 3, 4]}
 PARTITIONS = 2  # one for each directory
-DISK_FAILED = Allowed(
-    r"Input/output error|Read-only file system|KafkaStorageException|KAFKA_STORAGE_ERROR|offline log dir|/second",
-    "the disk has failed",
-)
 
 
 class FailedDirectory(RelayTest):
