@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 import sys
 import tempfile
 from collections.abc import Iterator
@@ -17,7 +18,8 @@ from harness.cluster import cluster_folders, lifecycle
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.paths import project_root
 from harness.common.process_tree import end_on_signals
-from harness.lab.helm import installed_helm
+from harness.common.progress import Progress
+from harness.lab.helm import install_helm, installed_helm
 from harness.load.resident import ResidentClient, resident_client
 from harness.network.bridges import settle
 from harness.network.netns_support import attempt
@@ -123,4 +125,8 @@ def suite_folder() -> Iterator[Path]:
 
 @pytest.fixture(scope="session")
 def helm() -> Path:
-    return installed_helm() or pytest.skip("there is no helm; `python -m harness.lab.manifests` installs it")
+    if found := installed_helm():
+        return found
+    if not shutil.which("micromamba"):
+        pytest.skip("the chart's tests need helm or micromamba on PATH")
+    return install_helm(Progress())

@@ -104,7 +104,8 @@ def test_the_installation_starts_and_enables_nothing(machine: MachineRoot) -> No
     ]
     assert not [name for name in found(machine) if name.startswith("/etc/systemd")]
     anyone = "setpriv --reuid=nobody --regid=nogroup --clear-groups"
-    assert ran(machine, f"{anyone} {HOME}/bin/rackspan-kafka.sh --version").startswith("rackspan-kafka 4.3.1-5: ")
+    version = ran(machine, "dpkg-query --show --showformat '${Version}' rackspan-kafka").strip()
+    assert ran(machine, f"{anyone} {HOME}/bin/rackspan-kafka.sh --version").startswith(f"rackspan-kafka {version}: ")
     assert ran(machine, "dpkg --verify rackspan-kafka") == ""
 
 

@@ -175,9 +175,10 @@ def moved_to_the_other_disk(bootstrap: str, disks: list[Path], tmp_path: Path) -
 
 def test_the_build_is_named() -> None:
     distribution = find("rackspan")
-    assert script("kafka-topics", "--version").stdout == "4.3.1 (Commit:26b251a451ce941d-rackspan-4)\n"
+    build, patches = distribution.version.rpartition("-")[2], len(distribution.patches)
+    assert script("kafka-topics", "--version").stdout == f"4.3.1 (Commit:26b251a451ce941d-rackspan-{build})\n"
     own = script("rackspan-kafka", "--version")
-    assert own.stdout == f"rackspan-kafka 4.3.1-5: Apache Kafka 4.3.1 with {len(distribution.patches)} patches\n", own
+    assert own.stdout == f"rackspan-kafka 4.3.1-{build}: Apache Kafka 4.3.1 with {patches} patches\n", own
     wrong = script("rackspan-kafka", "--versoin")
     assert (wrong.returncode, wrong.stderr) == (Exit.USAGE, "usage: rackspan-kafka.sh --version\n")
 
