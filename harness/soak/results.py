@@ -146,7 +146,7 @@ class Soak:
 
     def text(self) -> str:
         """Options, tables, the promises that nothing tried, and what elections lost of acks=min.insync.replicas."""
-        never = f"never exercised, so the result is unknown: {', '.join(self.untried)}" if self.untried else ""
+        never = f"never exercised, so this soak did not test: {', '.join(self.untried)}" if self.untried else ""
         lost = lost_to_elections([c.verdict for c in self.cycles])
         tables = (self.by_kind(), self.table(), self.tried())
         sentences = (self.cleanup(), self.compared_bytes(), self.internal_logs(), self.relay(), never, lost)

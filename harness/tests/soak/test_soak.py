@@ -271,7 +271,7 @@ def test_a_soak_says_how_often_each_promise_was_tried() -> None:
     soak = soak_of(quiet, quiet)
     assert soak.good, "another cycle may try it"
     assert soak.untried == ["ack-under-racks"] and soak.plain()["untried"] == ["ack-under-racks"]
-    assert "never exercised, so the result is unknown: ack-under-racks" in soak.text()
+    assert "never exercised, so this soak did not test: ack-under-racks" in soak.text()
     soak = soak_of(quiet, loud)
     assert soak.untried == [] and "never exercised" not in soak.text()
     assert soak.tried().splitlines() == [
