@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from harness.common import seeds
 from harness.common.errors import Exit
 from harness.common.paths import project_root
 from harness.ducktape_support.options import Options
@@ -33,6 +34,7 @@ def work(tmp_path, monkeypatch, home):
     (tmp_path / "a team's work").mkdir()
     monkeypatch.chdir(tmp_path / "a team's work")
     monkeypatch.setenv("PYTHONPATH", ".")
+    monkeypatch.delenv(seeds.VARIABLE, raising=False)  # The printed lines would repeat the seed of --full.
     return Path.cwd()
 
 
