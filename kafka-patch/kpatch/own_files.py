@@ -24,7 +24,7 @@ def remove_classes(folder: Path) -> None:
 
 def remove_sources(folder: Path) -> None:
     """Removes a scratch copy of Kafka's sources. Raises KpatchError if the folder is something else."""
-    _remove(folder, (folder / ".git/refs/tags/base").is_file() or not _names(folder))
+    _remove(folder, _has_base_tag(folder) or not _names(folder))
 
 
 def replace_distribution(new: Path, target: Path) -> None:
@@ -65,6 +65,14 @@ def _remove_unchanged(folder: Path, written: dict[str, str]) -> None:
     for found in sorted([folder, *folder.rglob("*")], reverse=True):
         if found.is_dir() and not found.is_symlink() and not any(found.iterdir()):
             found.rmdir()
+
+
+def _has_base_tag(folder: Path) -> bool:
+    """Git's automatic maintenance moves a tag from its own file into `packed-refs`."""
+    packed = folder / ".git/packed-refs"
+    return (folder / ".git/refs/tags/base").is_file() or (
+        packed.is_file() and b"refs/tags/base" in packed.read_bytes().split()
+    )
 
 
 def _remove(folder: Path, is_own: bool) -> None:

@@ -6,6 +6,7 @@ import pytest
 
 from kpatch import own_files
 from kpatch.errors import KpatchError
+from kpatch.git import git
 
 
 def filled(folder: Path, texts: dict[str, str]) -> Path:
@@ -43,3 +44,19 @@ def test_a_folder_of_the_user_is_not_taken_for_output(tmp_path: Path) -> None:
     (folder / "Mine.java").unlink()
     own_files.remove_classes(folder)
     assert not folder.exists()
+
+
+@pytest.mark.parametrize("packed", [False, True])
+def test_scratch_sources_are_known_by_their_tag_also_after_git_has_packed_it(tmp_path: Path, packed: bool) -> None:
+    def repository(tag: str) -> Path:
+        folder = filled(tmp_path / tag, {"Partition.scala": ""})
+        for command in (["init"], ["add", "-A"], ["commit", "-m", "sources"], ["tag", tag]):
+            git(folder, *command)
+        if packed:
+            git(folder, "gc")
+        return folder
+
+    own_files.remove_sources(repository("base"))
+    assert not (tmp_path / "base").exists()
+    with pytest.raises(KpatchError, match="would be deleted"):
+        own_files.remove_sources(repository("baseline"))
