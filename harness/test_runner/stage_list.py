@@ -141,7 +141,6 @@ def _long_stages(folder: Path) -> list[ListedStage]:
             for layout, racks in (("2+2", "q:0,a:2,b:2"), ("2+2+2", "q:0,a:2,b:2,c:2"))
         ),
         pytest_stage(COMPILED, KAFKA, reports, PATCH_TESTS, "-m", "slow"),
-        _rackspan("other bases", (*KAFKA, "harness"), folder / "bases" / "system", "verify-base", "--results"),
         pytest_stage(CLEAN_ROOT, (*KAFKA, "harness"), reports, "harness/tests", f"--ignore={_INSTALLATION}", *slow),
         pytest_stage("installed wheel", (*KAFKA, *CODE), reports, _INSTALLATION, *slow),
     ]

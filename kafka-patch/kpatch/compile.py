@@ -25,8 +25,8 @@ _STRICT = ("-Xlint:all", "-Werror", "-implicit:none")
 BRIEF = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 _MANY_SOURCES = 50  # From here on, scalac runs long enough to gain from the optimising compiler.
 _STEPS = (
-    "affected", "classfile", "compile", "git", "incremental", "patched", "positions", "program", "scala_signature",
-    "series", "worktree",
+    "affected", "classfile", "compile", "git", "incremental", "patched", "program", "scala_signature", "series",
+    "worktree",
 )  # fmt: skip
 
 

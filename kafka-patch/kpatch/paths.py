@@ -12,7 +12,6 @@ KAFKA_PATCH = PROJECT / "kafka-patch"
 BASE = os.environ.get("KPATCH_BASE", "")
 HOME = KAFKA_PATCH / "bases" / BASE if BASE else KAFKA_PATCH
 PATCHES = HOME / "patches"
-MAIN_PATCHES = KAFKA_PATCH / "patches"
 WORK = HOME / "work"
 OWN = KAFKA_PATCH / "src" / "main"
 BUILD = PROJECT / "build" / "bases" / BASE if BASE else PROJECT / "build"

@@ -6,7 +6,6 @@ import re
 from dataclasses import dataclass
 from pathlib import Path
 
-from kpatch import paths, positions
 from kpatch.errors import KpatchError
 
 TRAILERS = ("Proposal", "Origin", "Forwarded")
@@ -55,7 +54,7 @@ def read_series(folder: Path) -> list[str]:
     if not file.is_file():
         raise KpatchError("no patch series", f"{folder.name}/series is missing", "Run: gradle rebuildPatches")
     names = [line.strip() for line in file.read_text().splitlines() if line.strip() and not line.startswith("#")]
-    present = {p.name for p in folder.glob("*.patch")} | positions.names(folder)
+    present = {p.name for p in folder.glob("*.patch")}
     for name in names:
         if name not in present:
             raise KpatchError("series names a missing patch", name, "Add the file or remove the line from series")
@@ -65,9 +64,8 @@ def read_series(folder: Path) -> list[str]:
 
 
 def read(folder: Path) -> dict[str, str]:
-    """The complete texts of a folder's patches, by name and in their order."""
-    shared = positions.expand(folder, paths.MAIN_PATCHES)
-    return {name: shared.get(name) or (folder / name).read_text(encoding="utf-8") for name in read_series(folder)}
+    """The texts of a folder's patches, by name and in their order."""
+    return {name: (folder / name).read_text(encoding="utf-8") for name in read_series(folder)}
 
 
 def parsed(folder: Path) -> list[Patch]:

@@ -8,7 +8,7 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-from kpatch import paths, positions, series, upstream
+from kpatch import paths, series, upstream
 from kpatch.errors import KpatchError
 from kpatch.git import IDENTITY, git
 
@@ -105,7 +105,7 @@ def apply(
             raise KpatchError(
                 "work tree has uncommitted changes", dirty.splitlines()[0], f"Commit them in {work.name}/, then rebuild"
             )
-        if _stored(export(work)) != _on_disk(patches):
+        if export(work) != _on_disk(patches):
             raise KpatchError(
                 "work tree and patches differ",
                 f"commits above {BASE} in {work.name}/ differ from patches/",
@@ -125,15 +125,14 @@ def rebuild(work: Path = paths.WORK, patches: Path = paths.PATCHES) -> list[str]
         raise KpatchError("no work tree", f"{work.name}/ is missing", "Run: gradle applyPatches")
     if dirty := git(work, "status", "--porcelain").strip():
         raise KpatchError("work tree has uncommitted changes", dirty.splitlines()[0], "Commit them there first")
-    exported = export(work)
-    new = _stored(exported)
+    new = export(work)
     old = _on_disk(patches)
     listed = (patches / "series").read_text().split() if (patches / "series").is_file() else []
     if foreign := sorted(old.keys() - new.keys() - set(listed)):
         raise KpatchError("patch is not in series", ", ".join(foreign), "Commit it in the work tree, or move it away")
     patches.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=patches.parent) as aside:
-        for name, text in {**new, "series": "".join(f"{n}\n" for n in exported)}.items():
+        for name, text in {**new, "series": "".join(f"{n}\n" for n in new)}.items():
             file = Path(aside) / name
             file.write_text(text)
             file.replace(patches / name)
@@ -142,10 +141,5 @@ def rebuild(work: Path = paths.WORK, patches: Path = paths.PATCHES) -> list[str]
     return sorted(n for n in old.keys() | new.keys() if old.get(n) != new.get(n))
 
 
-def _stored(exported: dict[str, str]) -> dict[str, str]:
-    """The files in which the chosen base keeps these patches."""
-    return positions.condense(exported, paths.MAIN_PATCHES) if paths.BASE else exported
-
-
 def _on_disk(patches: Path) -> dict[str, str]:
-    return {p.name: p.read_text() for p in (*patches.glob("*.patch"), *patches.glob(positions.FILE))}
+    return {p.name: p.read_text() for p in patches.glob("*.patch")}

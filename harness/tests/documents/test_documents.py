@@ -56,7 +56,6 @@ ELSEWHERE = {
     "./rackspan bench scorecard --seed 1": "scorecard",
     "./rackspan bench headline --seed 1": "scorecard, whose sections have the same loads",
     "./rackspan verify-stock --pipelining LogAppendTimeTest": "test_pipelining.py",
-    "./rackspan verify-base": "other bases",
     "gradle testPatch": "JUnit tests of the patches",
     "gradle models": "patch tool",
     "gradle compilePatches": "tool chain and reproducible build, with --full",

@@ -31,7 +31,7 @@ from harness.test_runner.stage_list import (
 )
 from harness.test_runner.test_stages import Stage
 
-LONG = {"tool chain and reproducible build", "other bases", "package in a clean root", "installed wheel"}
+LONG = {"tool chain and reproducible build", "package in a clean root", "installed wheel"}
 LONG |= {"differential campaign", "two-site drill"}
 
 
@@ -53,7 +53,7 @@ def test_full_runs_every_stage_and_the_default_only_the_quick_ones() -> None:
 
 
 def test_a_long_stage_can_be_chosen_by_name() -> None:
-    assert names(False, "lint", "other bases") == ["lint", "other bases"]
+    assert names(False, "lint", "scorecard") == ["lint", "scorecard"]
 
 
 def test_an_unknown_stage_is_refused_with_the_nearest_name() -> None:
