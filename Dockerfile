@@ -1,6 +1,6 @@
 # An image of a distribution on a public base image, for those who have a registry; `rackspan image` needs none.
 #
-#     docker build -t rackspan -f Dockerfile build/dist/rackspan-kafka_2.13-4.3.1-5
+#     docker build -t rackspan -f Dockerfile build/dist/rackspan-kafka_2.13-4.3.1-6
 #     docker run -d -p 9092:9092 --stop-timeout 420 rackspan
 #
 # It is used as the official apache/kafka: the same user, folders, port and variables.

@@ -1,7 +1,7 @@
 # Three racks with a broker each, only to try it: brokers are controllers too, and clients on this machine find them at
 # localhost:19092, :29092 and :39092.
 #
-#     docker build -t rackspan -f Dockerfile build/dist/rackspan-kafka_2.13-4.3.1-5
+#     docker build -t rackspan -f Dockerfile build/dist/rackspan-kafka_2.13-4.3.1-6
 #     docker compose up --wait
 #     docker compose exec a kafka-topics.sh --bootstrap-server a:9092 --create --topic t --replication-factor 3 \
 #       --config min.insync.replicas=2 --config min.insync.racks=3

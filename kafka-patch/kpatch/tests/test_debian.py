@@ -207,7 +207,7 @@ def test_a_changelog_of_another_version_is_refused(tmp_path: Path) -> None:
     changelog.write_text((debian.SOURCES / "changelog").read_text().replace(f"{UP.version}-{UP.build}", "4.0.0-9"))
     with pytest.raises(KpatchError) as e:
         debian.release(UP, changelog)
-    assert "does not begin with 4.3.1-5" in str(e.value) and "4.0.0-9" in str(e.value)
+    assert "does not begin with 4.3.1-6" in str(e.value) and "4.0.0-9" in str(e.value)
 
 
 def test_another_base_is_not_packaged(

@@ -28,7 +28,7 @@ spec:
             - {topologyKey: topology.kubernetes.io/zone, labelSelector: {matchLabels: {app.kubernetes.io/name: kafka-autopilot}}}
       containers:
         - name: autopilot
-          image: "rackspan:4.3.1-5"
+          image: "rackspan:4.3.1-6"
           imagePullPolicy: IfNotPresent
           args: [kafka-racks.sh, autopilot, --policy, /etc/autopilot/policy.yaml, --bootstrap-server, "kafka-brokers:9092"]
           env:

@@ -32,7 +32,7 @@ spec:
             - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}}}
       containers:
         - name: kafka
-          image: "rackspan:4.3.1-5"
+          image: "rackspan:4.3.1-6"
           imagePullPolicy: IfNotPresent
           ports: [{name: kafka, containerPort: 9092}, {name: metrics, containerPort: 7071}]
           env:

@@ -31,7 +31,7 @@ spec:
         - {topologyKey: topology.kubernetes.io/zone, maxSkew: 1, minDomains: 3, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}}}
       containers:
         - name: kafka
-          image: "rackspan:4.3.1-5"
+          image: "rackspan:4.3.1-6"
           imagePullPolicy: IfNotPresent
           ports: [{name: controller, containerPort: 9093}, {name: metrics, containerPort: 7071}]
           env:

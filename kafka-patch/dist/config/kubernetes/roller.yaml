@@ -37,7 +37,7 @@ spec:
       securityContext: {"fsGroup":1000,"fsGroupChangePolicy":"OnRootMismatch","runAsGroup":1000,"runAsNonRoot":true,"runAsUser":1000,"seccompProfile":{"type":"RuntimeDefault"}}
       containers:
         - name: roller
-          image: "rackspan:4.3.1-5"
+          image: "rackspan:4.3.1-6"
           imagePullPolicy: IfNotPresent
           args: [kafka-run-class.sh, io.rackspan.tools.kubernetes.Roller, --bootstrap-server, "kafka-brokers:9092"]
           env:

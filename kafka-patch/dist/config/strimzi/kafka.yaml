@@ -8,7 +8,7 @@ metadata: {name: rackspan}
 spec:
   kafka:
     version: 4.3.1
-    image: rackspan-strimzi:4.3.1-5
+    image: rackspan-strimzi:4.3.1-6
     rack: {type: topology-label, topologyKey: topology.kubernetes.io/zone}
     listeners:  # any type other than internal needs `configuration: {publishNotReadyAddresses: true}`
       - {name: plain, port: 9092, type: internal, tls: false}
