@@ -2,45 +2,44 @@
 package io.rackspan.relay;
 
 import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.network.TransferableChannel;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.record.internal.FileRecords;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Records;
 import org.apache.kafka.common.requests.FetchResponse;
 
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * The bytes of a partition in a fetch response, whether they are in memory or in a file. The classes of records cannot
- * be named here, because their package differs between the bases, so this class poses as the socket that they go to.
- */
-final class RecordBytes implements TransferableChannel {
+/** The bytes of a partition in a fetch response, whether they are in memory or in a file. */
+final class RecordBytes {
 
     private static final int CHUNK_BYTES = 64 << 10;
     private static final ThreadLocal<ByteBuffer> CHUNK =
         ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(CHUNK_BYTES));
 
-    private final Consumer<ByteBuffer> reader;
-
-    private RecordBytes(Consumer<ByteBuffer> reader) {
-        this.reader = reader;
+    private RecordBytes() {
     }
 
     /** Passes all bytes to the reader, in buffers that are valid only during its call. */
     static void read(FetchResponseData.PartitionData data, Consumer<ByteBuffer> reader) throws IOException {
-        var records = FetchResponse.recordsOrFail(data);
-        RecordBytes sink = new RecordBytes(reader);
-        int size = records.sizeInBytes();
-        for (int position = 0; position < size;) {
-            int bytes = records.writeTo(sink, position, size - position);
-            if (bytes <= 0) {
+        Records records = FetchResponse.recordsOrFail(data);
+        if (!(records instanceof FileRecords file)) {
+            reader.accept(((MemoryRecords) records).buffer());
+            return;
+        }
+        int size = file.sizeInBytes();
+        for (int position = 0; position < size; position += CHUNK_BYTES) {
+            int bytes = Math.min(size - position, CHUNK_BYTES);
+            ByteBuffer chunk = CHUNK.get().clear().limit(bytes);
+            file.readInto(chunk, position);
+            if (chunk.remaining() < bytes) {
                 throw new EOFException("The log was truncated");
             }
-            position += bytes;
+            reader.accept(chunk);
         }
     }
 
@@ -62,53 +61,10 @@ final class RecordBytes implements TransferableChannel {
     }
 
     static void set(FetchResponseData.PartitionData data, ByteBuffer records) {
-        data.setRecords(new ByteBufferAccessor(records).readRecords(records.remaining()));
+        data.setRecords(MemoryRecords.readableRecords(records.slice()));
     }
 
     static void clear(FetchResponseData.PartitionData data) {
-        data.setRecords(FetchResponse.recordsOrFail(data.setRecords(null)));
-    }
-
-    @Override
-    public long transferFrom(FileChannel file, long position, long count) throws IOException {
-        ByteBuffer chunk = CHUNK.get().clear().limit((int) Math.min(count, CHUNK_BYTES));
-        int bytes = file.read(chunk, position);
-        reader.accept(chunk.flip());
-        return bytes;
-    }
-
-    @Override
-    public int write(ByteBuffer source) {
-        int bytes = source.remaining();
-        reader.accept(source);
-        return bytes;
-    }
-
-    @Override
-    public long write(ByteBuffer[] sources, int offset, int length) {
-        long bytes = 0;
-        for (int i = offset; i < offset + length; i++) {
-            bytes += write(sources[i]);
-        }
-        return bytes;
-    }
-
-    @Override
-    public long write(ByteBuffer[] sources) {
-        return write(sources, 0, sources.length);
-    }
-
-    @Override
-    public boolean hasPendingWrites() {
-        return false;
-    }
-
-    @Override
-    public boolean isOpen() {
-        return true;
-    }
-
-    @Override
-    public void close() {
+        data.setRecords(MemoryRecords.EMPTY);
     }
 }

@@ -2,6 +2,7 @@
 package io.rackspan.replication;
 
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.record.internal.FileRecords;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.storage.internals.log.FetchDataInfo;
 import org.apache.kafka.storage.internals.log.LogSegment;
@@ -58,8 +59,8 @@ record Batches(int bytes, long endOffset) {
             long base = read.fetchOffsetMetadata.segmentBaseOffset;
             LogSegment active = log.activeSegment();
             LogSegment segment = active.baseOffset() == base ? active : log.logSegments(base, base + 1).get(0);
-            // Compaction may have replaced the segment. The package of FileRecords differs between the bases.
-            if (segment.log().getClass().cast(read.records).channel() != segment.log().channel()) {
+            // Compaction may have replaced the segment.
+            if (((FileRecords) read.records).channel() != segment.log().channel()) {
                 return 0;
             }
             OffsetPosition start = new OffsetPosition(base, read.fetchOffsetMetadata.relativePositionInSegment);

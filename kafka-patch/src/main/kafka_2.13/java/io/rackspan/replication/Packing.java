@@ -8,6 +8,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchResponse;
 
 import io.rackspan.protocol.TaggedField;
@@ -39,8 +40,6 @@ final class Packing {
     private static final int MAX_TOPICS = 1 << 16;
     /** The most that the numbers of a partition, a tagged field or the stream can take. */
     private static final int NUMBER_BYTES = 100;
-    /** MemoryRecords cannot be named here, because its package differs between the bases. */
-    private static final Class<?> IN_MEMORY = FetchResponse.partitionResponse(0, Errors.NONE).records().getClass();
 
     private final List<Uuid> topics = new ArrayList<>();
     private final Map<Uuid, Integer> numbers = new HashMap<>();
@@ -186,7 +185,7 @@ final class Packing {
             !FetchResponse.isPreferredReplica(data) && data.currentLeader().leaderId() < 0 &&
             data.snapshotId().endOffset() < 0 &&
             (data.abortedTransactions() == null || data.abortedTransactions().isEmpty()) &&
-            (FetchResponse.recordsSize(data) == 0 || IN_MEMORY.isInstance(data.records()));
+            (FetchResponse.recordsSize(data) == 0 || data.records() instanceof MemoryRecords);
     }
 
     /** The other fields of a position belong to the metadata log. */

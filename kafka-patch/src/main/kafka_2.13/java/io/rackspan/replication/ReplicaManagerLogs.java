@@ -8,8 +8,8 @@ import kafka.server.ReplicaQuota;
 import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.server.storage.log.FetchIsolation;
@@ -155,8 +155,7 @@ final class ReplicaManagerLogs implements LeaderLogs {
         if (records == null || !serves(online.get(), fetch)) {
             return null;
         }
-        // MemoryRecords cannot be named here, because its package differs between the bases.
-        data.setRecords(new ByteBufferAccessor(records).readRecords(records.remaining()));
+        data.setRecords(MemoryRecords.readableRecords(records.slice()));
         return new Result(data, fetch.tail().endOffset(), timeMs);
     }
 
