@@ -19,6 +19,7 @@ from harness.ducktape_support.session import run_suite
 # What the patches change most, and the only one of upstream's tests that is worth its time on every change.
 UPSTREAM = "kafka.cluster.PartitionTest"
 OUTAGE = "system_tests/rack_outage/rack_down_test.py"
+_PORT = "port the patches first, as 'Moving the base' in kafka-patch/README.md describes"
 
 
 def verify_base(
@@ -33,7 +34,10 @@ def verify_base(
     known = sorted(p.parent.name for p in (project_root() / "kafka-patch" / "bases").glob("*/upstream.toml"))
     for base in bases or []:
         if base not in known:
-            raise usage_error(f"base {base} not found", observed=f"known: {', '.join(known)}", do="choose one of them")
+            observed, do = (f"known: {', '.join(known)}", "choose one of them") if known else ("known: none", _PORT)
+            raise usage_error(f"base {base} not found", observed=observed, do=do)
+    if not known:
+        raise usage_error("no base to verify", observed="kafka-patch/bases has no port", do=_PORT)
     install(BUILD, progress)
     folder = (results or results_folder() / "system").resolve()
     failed = False

@@ -50,12 +50,6 @@ def generate(module: upstream.Module, files: Mapping[str, bytes]) -> dict[str, b
     options = module.schemas
     assert options
     generator = [artifact.file for artifact in upstream.artifacts("generator")]
-    if not generator:
-        raise KpatchError(
-            f"the message schemas of {module.artifact} cannot be changed",
-            "Kafka's generator is not published for this base",
-            "Build on the main base",
-        )
     path = os.pathsep.join(map(str, [*generator, *upstream.runtime()]))
     with tempfile.TemporaryDirectory(prefix="kpatch-") as scratch:
         tree = Path(scratch)

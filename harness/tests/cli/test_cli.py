@@ -134,7 +134,7 @@ def test_a_missing_distribution_is_named_with_how_to_build_it(home: Path, tmp_pa
 def test_an_unknown_base_is_a_usage_error(home: Path) -> None:
     ran = rackspan("verify-base", "1.2.3", home=home)
     assert ran.returncode == Exit.USAGE and ran.stdout == ""
-    assert ran.stderr == "error: base 1.2.3 not found\n  observed: known: 4.2.1\n  do:       choose one of them\n"
+    assert ran.stderr.startswith("error: base 1.2.3 not found\n  observed: known: none\n  do:       port the patches")
 
 
 def test_the_newest_build_is_found(tmp_path: Path) -> None:

@@ -134,6 +134,7 @@ def bare(monkeypatch: pytest.MonkeyPatch, home: Path) -> list[str]:
         ["up", "--racks", "a"],
         ["soak", "--faults", "nosuch"],
         ["verify-base", "nosuch"],
+        ["verify-base"],
         ["patch", "nosuch"],
         ["nosuch"],
     ],
@@ -151,12 +152,19 @@ def test_what_needs_no_packages_installs_none(bare: list[str], arguments: list[s
     assert (ran.exit_code, bare) == (Exit.OK, []), ran.output
 
 
-@pytest.mark.parametrize(
-    "arguments", [["test"], ["run"], ["build"], ["verify-base"], ["verify-stock"], ["patch", "list"]], ids=" ".join
-)
+@pytest.mark.parametrize("arguments", [["test"], ["run"], ["build"], ["verify-stock"], ["patch", "list"]], ids=" ".join)
 def test_what_builds_installs_what_a_build_needs(bare: list[str], arguments: list[str]) -> None:
     ran = CliRunner().invoke(app, arguments)
     assert isinstance(ran.exception, RackspanError) and ran.exception.what == "not here"
+    assert bare == ["openjdk-17-jdk-headless", "gradle", "git"]
+
+
+def test_the_check_of_a_port_installs_what_a_build_needs(bare, tmp_path, monkeypatch):
+    (port := tmp_path / "kafka-patch" / "bases" / "9.9.9").mkdir(parents=True)
+    (port / "upstream.toml").touch()
+    monkeypatch.setattr("harness.cli.verify_base.project_root", lambda: tmp_path)
+    assert CliRunner().invoke(app, ["verify-base", "1.2.3"]).exception.observed == "known: 9.9.9"
+    assert CliRunner().invoke(app, ["verify-base"]).exception.what == "not here"
     assert bare == ["openjdk-17-jdk-headless", "gradle", "git"]
 
 

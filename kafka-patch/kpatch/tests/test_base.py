@@ -1,75 +1,71 @@
-"""Another base than the product's: what is apart, what is shared, and that its patches are those of the product."""
+"""Another base than the product's, in a copy of the project: what is apart, and what is shared."""
 
 import os
+import shutil
 import subprocess
 import sys
-from pathlib import Path
 
 import pytest
 
 from kpatch import changes, paths, series, upstream
-from kpatch.errors import KpatchError
-
-BASES = sorted(p.parent for p in (paths.KAFKA_PATCH / "bases").glob("*/upstream.toml"))
 
 
-def run(base: str, *code: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        [sys.executable, *code],
-        env={**os.environ, "KPATCH_BASE": base, "PYTHONPATH": str(paths.KAFKA_PATCH)},
-        capture_output=True,
-        text=True,
-        check=False,
-    )
+@pytest.fixture
+def project(tmp_path):
+    """Its base `port` has the sources of the main base, and only the first patch."""
+    for folder in ("gradle", "kafka-patch/kpatch"):
+        shutil.copytree(paths.PROJECT / folder, tmp_path / folder, ignore=shutil.ignore_patterns("tests"))
+    for file in ("build.gradle", "settings.gradle", "kafka-patch/upstream.toml"):
+        shutil.copy(paths.PROJECT / file, tmp_path / file)
+    base, up, first = tmp_path / "kafka-patch/bases/port", upstream.load(), series.read_series(paths.PATCHES)[0]
+    (base / "patches").mkdir(parents=True)
+    (base / "upstream.toml").write_text(f'version = "{up.version}"\nscala = "{up.scala}"\nbuild = 99\n')
+    (base / "patches/series").write_text(f"{first}\n")
+    shutil.copy(paths.PATCHES / first, base / "patches")
+    return tmp_path
 
 
-@pytest.mark.parametrize("base", BASES, ids=lambda p: p.name)
-def test_a_base_changes_versions_and_places_only(base: Path) -> None:
-    reported = run(
-        base.name, "-c", "from kpatch.paths import *; print(*(PATCHES, WORK, BUILD, ARTIFACTS, OWN), sep='\\n')"
-    )
-    build = paths.PROJECT / "build" / "bases" / base.name
-    expected = [base / "patches", base / "work", build, build / "artifacts.json", paths.OWN]
-    assert reported.stdout.splitlines() == [str(p) for p in expected], reported.stderr
-    product, other = upstream.load(), upstream.load(base=base / "upstream.toml")
-    assert other.version == base.name != product.version
-    runtime = [
-        line.split()[1] for line in (base / "artifacts.lock").read_text().splitlines() if "runtime" in line.split()[2]
-    ]
-    assert other.modules == tuple(m for m in product.modules if f"org.apache.kafka:{m.artifact}:{base.name}" in runtime)
+def run(project, base, *code):
+    variables = {**os.environ, "KPATCH_BASE": base, "PYTHONPATH": str(project / "kafka-patch")}
+    return subprocess.run([sys.executable, *code], env=variables, capture_output=True, text=True)
 
 
-@pytest.mark.parametrize("base", BASES, ids=lambda p: p.name)
-def test_a_base_has_the_proposals_of_the_product(base: Path) -> None:
-    names = series.read_series(base / "patches")
-    main_only = ("mirror-excludes.patch", "shell-image.patch")
-    assert names == [name for name in series.read_series(paths.PATCHES) if name not in main_only]
-    for other in series.parsed(base / "patches"):
-        ours = series.parse(other.name, (paths.PATCHES / other.name).read_text())
-        assert (other.subject, other.trailers) == (ours.subject, ours.trailers)
+def test_a_base_changes_versions_and_places_only(project):
+    code = "from kpatch.paths import *; print(*(PATCHES, WORK, BUILD, ARTIFACTS, OWN), sep='\\n')"
+    base, build = project / "kafka-patch/bases/port", project / "build/bases/port"
+    expected = [base / "patches", base / "work", build, build / "artifacts.json", project / "kafka-patch/src/main"]
+    assert run(project, "port", "-c", code).stdout.splitlines() == [str(p) for p in expected]
+    other = upstream.load(base=base / "upstream.toml")
+    assert (other.build, other.modules) == (99, upstream.load().modules)
 
 
-@pytest.mark.parametrize("base", [paths.KAFKA_PATCH, *BASES], ids=lambda p: p.name)
-def test_the_list_of_changed_classes_names_every_patch_and_every_class_of_ours(base: Path) -> None:
-    """The stage of other bases, which builds them, compares all of it."""
-    lines = (base / "changed-classes.txt").read_text().splitlines()[1:]
-    named = {name for line in lines for name in line.partition(": ")[2].split(", ")}
-    assert {name.removesuffix(".patch") for name in series.read_series(base / "patches")} <= named
-    listed = {line.split(": ")[0] for line in lines if line.endswith(f": {changes.OWN}")}
-    for module in upstream.load(base=base / "upstream.toml").modules:
-        for file in module.own.rglob("*.java"):
-            name = f"{module.artifact} {file.relative_to(module.own).with_suffix('')}"
-            assert name in listed or file.name == "package-info.java", name
+def test_patches_of_a_base_are_listed(project):
+    lines = run(project, "port", "-m", "kpatch", "list").stdout.splitlines()
+    assert [line.split("\t")[0] for line in lines] == series.read_series(paths.PATCHES)[:1]
 
 
-def test_an_unknown_base_is_refused(tmp_path: Path) -> None:
-    with pytest.raises(KpatchError, match=r"base 1\.2\.3 not found"):
-        upstream.load(base=tmp_path / "1.2.3" / "upstream.toml")
-    reported = run("1.2.3", "-m", "kpatch", "list")
+def test_an_unknown_base_is_refused(project):
+    reported = run(project, "1.2.3", "-m", "kpatch", "list")
     assert reported.returncode == 1 and "base 1.2.3 not found" in reported.stderr
 
 
-@pytest.mark.parametrize("base", BASES, ids=lambda p: p.name)
-def test_patches_of_a_base_are_listed(base: Path) -> None:
-    reported = run(base.name, "-m", "kpatch", "list")
-    assert [line.split("\t")[0] for line in reported.stdout.splitlines()] == series.read_series(base / "patches")
+@pytest.mark.slow
+def test_gradle_locks_and_checks_a_base(project):
+    for task in ("lockArtifacts", "checkPatches"):
+        command = ["gradle", "--no-daemon", "-q", f"-Ppython={sys.executable}", "-Pbase=port", task]
+        done = subprocess.run(command, cwd=project, capture_output=True, text=True)
+        assert done.returncode == 0, done.stderr
+    assert done.stdout.startswith("1 patch(es): strict apply")
+    assert (project / "kafka-patch/bases/port/artifacts.lock").is_file()
+
+
+def test_the_list_of_changed_classes_names_every_patch_and_every_class_of_ours():
+    """`gradle checkChanges`, which needs a build, compares all of it."""
+    lines = changes.LIST.read_text().splitlines()[1:]
+    named = {name for line in lines for name in line.partition(": ")[2].split(", ")}
+    assert {name.removesuffix(".patch") for name in series.read_series(paths.PATCHES)} <= named
+    listed = {line.split(": ")[0] for line in lines if line.endswith(f": {changes.OWN}")}
+    for module in upstream.load().modules:
+        for file in module.own.rglob("*.java"):
+            name = f"{module.artifact} {file.relative_to(module.own).with_suffix('')}"
+            assert name in listed or file.name == "package-info.java", name

@@ -213,9 +213,9 @@ def test_a_changelog_of_another_version_is_refused(tmp_path: Path) -> None:
 def test_another_base_is_not_packaged(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(paths, "BASE", "4.2.1")
+    monkeypatch.setattr(paths, "BASE", "9.9.9")
     assert cli.main(["package", "--out", str(tmp_path)]) == 1
-    assert "only the main base can be packaged: the base is 4.2.1" in capsys.readouterr().err
+    assert "only the main base can be packaged: the base is 9.9.9" in capsys.readouterr().err
 
 
 def test_without_an_archive_there_is_nothing_to_package(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
