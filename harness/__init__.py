@@ -1,7 +1,3 @@
 """Rackspan's test harness: a cluster spec becomes brokers in racks, racks are taken away, and what happened is
 recorded.
 """
-
-import rackspan_compat
-
-rackspan_compat.install()

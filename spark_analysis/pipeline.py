@@ -24,6 +24,8 @@ from spark_analysis.report.files import plain, write_page
 from spark_analysis.report.run_part import part_of
 from spark_analysis.session import session
 
+__all__ = ["RUNS_AT_A_TIME", "Done", "analyse", "write_report", "write_tables"]
+
 # The driver plans the queries of one run while the executors compute those of another.
 RUNS_AT_A_TIME = 2
 

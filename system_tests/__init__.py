@@ -1,5 +1,1 @@
 """The ducktape system tests, and the library that they and the tests of users are written with."""
-
-import rackspan_compat
-
-rackspan_compat.install()

@@ -1,4 +1,5 @@
 """Settings of all brokers together, the cluster's dynamic defaults."""
 
-from harness.cluster.dynamic_defaults import default_of as default_of
-from harness.cluster.dynamic_defaults import set_default as set_default
+from harness.cluster.dynamic_defaults import default_of, set_default
+
+__all__ = ["default_of", "set_default"]

@@ -13,6 +13,8 @@ from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError
 from harness.common.wait import Pending, wait_for
 
+__all__ = ["SECONDS", "Places", "elect_uncleanly", "lead", "places", "reassign", "submit", "wait_reassigned"]
+
 Places = Mapping[int, Sequence[int]]  # partition -> ids of its replicas, the preferred leader first
 SECONDS = 120.0
 _PREFERRED, _UNCLEAN = 0, 1  # the kinds of election, in Kafka's protocol

@@ -23,6 +23,8 @@ from harness.cluster.refusals import MIN_REPLICAS as MIN_REPLICAS
 from harness.common.wait import wait_for
 from harness.run_folder.run_folder import RunFolder
 
+__all__ = ["SECONDS", "Topics"]
+
 SECONDS = 60.0
 _ALTER_ATTEMPTS = 3
 _BROKER_REMOVED = -137  # _DESTROY_BROKER of librdkafka

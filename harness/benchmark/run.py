@@ -37,6 +37,8 @@ from harness.spec.cluster_spec import ClusterSpec
 from harness.spec.profiles import TIMEOUTS_ONLY
 from harness.spec.rackspan_level import at_level
 
+__all__ = ["beyond", "cluster_spec", "create_run", "measure", "run_bench"]
+
 _RTT_SAMPLES, _RTT_ROUNDS = 15, 4
 _CALM, _CALM_SAMPLES = 0.5, 12  # share of the processors; at most a minute
 _TURNED_OFF = (

@@ -18,6 +18,8 @@ from harness.cluster.described_degrade import DEGRADE, settings_in_force
 from harness.common.errors import RackspanError
 from harness.common.wait import describe
 
+__all__ = ["Partition", "View", "Voter", "answers", "parse", "settings", "unenforced", "view"]
+
 logging.getLogger("kafka").setLevel(logging.CRITICAL)  # each refused connection would be a line on the user's terminal
 
 # Brokers start the documentation of these settings with this mark where they do not enforce the value.

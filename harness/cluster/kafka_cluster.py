@@ -23,6 +23,8 @@ from harness.spec.cluster_state import State
 from harness.spec.rackspan_level import formatted_level
 from harness.spec.topology import Plan
 
+__all__ = ["KafkaCluster"]
+
 
 class KafkaCluster:
     """A cluster that exists. Made by `up`, `open` or `running`."""

@@ -16,6 +16,8 @@ from harness.distribution.locate import Distribution
 from harness.hosts.host import Host, Output, Process, ProcessState, exports
 from harness.spec.topology import Node, Plan
 
+__all__ = ["FOREIGN", "METADATA", "NO_TOOL", "KafkaNode", "count_of", "last_error", "names_of", "wait_gone"]
+
 METADATA = "__cluster_metadata-0"  # the folder of the metadata log
 NO_TOOL = 127  # a shell's exit code for a command that is not there
 

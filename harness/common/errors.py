@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from enum import IntEnum
 
+__all__ = ["Exit", "RackspanError", "environment_error", "usage_error"]
+
 
 class Exit(IntEnum):
     """Exit codes of the `rackspan` command."""

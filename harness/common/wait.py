@@ -9,6 +9,8 @@ from typing import TypeVar
 
 from harness.common.errors import Exit, RackspanError
 
+__all__ = ["Pending", "WaitTimeout", "describe", "pause", "wait_for"]
+
 T = TypeVar("T")
 _SLOWER = 0.05  # pauses grow to that part of the time waited
 _SLOWEST = 0.5  # seconds

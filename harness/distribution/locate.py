@@ -14,6 +14,8 @@ from typing import Any
 from harness.common.errors import environment_error
 from harness.common.paths import project_root
 
+__all__ = ["KINDS", "UNDER_TEST", "Distribution", "anchored", "find"]
+
 KINDS = ("rackspan", "stock")
 # Set for system tests that run with a distribution: the build that the name `rackspan` stands for.
 UNDER_TEST = "RACKSPAN_UNDER_TEST"

@@ -44,6 +44,8 @@ from harness.spec import inventory
 from harness.spec.cluster_spec import ClusterSpec, parse
 from harness.spec.topology import plan
 
+__all__ = ["COUNTER", "ELR_CLEARED", "IN_SYNC", "KafkaRacks", "LoggedProgress"]
+
 # Stock Kafka 4.3.1 forgets them in the partition, but not in the index by broker: once such a topic is removed, the
 # brokers that were eligible cannot register after a crash, and each attempt makes the active controller resign.
 ELR_CLEARED = r"Removed ELRs from [1-9]\d* partitions"

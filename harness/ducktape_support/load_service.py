@@ -18,6 +18,8 @@ from harness.load.command import Produce
 from harness.load.records import read_acks
 from harness.run_folder.run_folder import RunFolder
 
+__all__ = ["Acks", "LoadService"]
+
 
 class Acks:
     """The answers to a producer's records, in order of sequence."""

@@ -16,6 +16,8 @@ from types import ModuleType
 from harness.common.installation import PACKAGES
 from harness.common.paths import project_root
 
+_MARK_OF_RACKSPAN = "harness/run_folder/schema.json"
+
 
 class _OwnPackages(MetaPathFinder):
     """Finds the user's modules below the names of Rackspan's packages."""
@@ -49,8 +51,7 @@ _FINDER = _OwnPackages()
 
 def prefer_own_packages() -> None:
     """Takes the user's packages from the folders that `sys.path` has now. Modules in use keep their imports."""
-    # A folder with rackspan_compat is a copy of Rackspan.
-    roots = [root for root in map(Path, dict.fromkeys(sys.path)) if not (root / "rackspan_compat").is_dir()]
+    roots = [root for root in map(Path, dict.fromkeys(sys.path)) if not (root / _MARK_OF_RACKSPAN).is_file()]
     roots = [root for root in roots if any((root / p).is_dir() or (root / f"{p}.py").is_file() for p in PACKAGES)]
     if roots == _FINDER.roots:
         return

@@ -22,6 +22,8 @@ from harness.common.wait import Pending, wait_for
 from harness.hosts.host import ProcessState
 from harness.spec.cluster_spec import ClusterSpec
 
+__all__ = ["SECONDS", "Settings", "is_last", "last_of_its_cluster", "made_reusable", "settings"]
+
 SECONDS = 30.0
 Test = TypeVar("Test", bound=Callable[..., Any])
 _LAST = "rackspan_last"

@@ -19,6 +19,8 @@ from harness.faults.base import Events, NoEvents, fault
 from harness.faults.process import heal, reported
 from harness.hosts.host import ProcessState
 
+__all__ = ["disk_full", "fill", "give_room", "wait_ended"]
+
 
 @contextmanager
 def disk_full(

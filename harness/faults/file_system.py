@@ -19,6 +19,19 @@ from harness.faults.base import Events, fault
 from harness.faults.process import heal, reported
 from harness.hosts.host import ProcessState
 
+__all__ = [
+    "disk_failed",
+    "disk_filled",
+    "disk_hung",
+    "disk_low",
+    "disk_slowed",
+    "disks_of",
+    "mount_disks",
+    "repair_disks",
+    "require_mountable",
+    "reserve_of",
+]
+
 _RESERVE_BYTES, _RESERVE_SHARE = 1024**3, 0.02  # the defaults of log.dir.reserve.bytes and log.dir.reserve.percent
 _SMALLEST_RESERVE = 16 * 1024**2
 _STALL_SECONDS, _GAP_SECONDS = 1.2, 0.8

@@ -12,6 +12,18 @@ from harness.faults.base import Events, fault
 from harness.faults.process import reported
 from harness.spec.links import milliseconds
 
+__all__ = [
+    "bandwidth_limited",
+    "cut",
+    "cut_by_host",
+    "dark_rack",
+    "delay",
+    "disconnected",
+    "isolated",
+    "slowed",
+    "staggered_cut",
+]
+
 
 def cut(
     cluster: KafkaCluster, rack: str, other: str | None = None, *, one_way: bool = False, events: Events | None = None

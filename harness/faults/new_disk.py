@@ -20,6 +20,8 @@ from harness.faults.base import Events, NoEvents, fault
 from harness.faults.process import heal, reported
 from harness.hosts.host import ProcessState
 
+__all__ = ["brokers_among", "disk_replaced", "replace_disk", "replaceable", "wait_voters_missed"]
+
 
 @contextmanager
 def disk_replaced(

@@ -13,6 +13,8 @@ from harness.cluster.targets import moves
 from harness.faults.base import Events, fault
 from harness.hosts.host import ProcessState
 
+__all__ = ["How", "heal", "nodes_down", "reported"]
+
 How = Literal["kill", "stop", "pause"]
 
 

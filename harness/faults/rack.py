@@ -8,6 +8,8 @@ from harness.cluster.kafka_cluster import KafkaCluster
 from harness.faults.base import Events
 from harness.faults.process import How, nodes_down
 
+__all__ = ["rack_down"]
+
 
 def rack_down(
     cluster: KafkaCluster, rack: str, *, how: How = "kill", events: Events | None = None

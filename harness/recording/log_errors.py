@@ -6,6 +6,8 @@ import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
+__all__ = ["Allowed", "error_lines", "summary"]
+
 _ERROR = re.compile(r"^\[[^]]*\] (ERROR|FATAL) ")
 
 

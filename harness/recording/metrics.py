@@ -17,6 +17,8 @@ from harness.common.errors import RackspanError
 from harness.run_folder.run_folder import RunFolder
 from harness.spec.topology import Node
 
+__all__ = ["KEPT", "Sample", "Sampler", "parse", "scrape", "total"]
+
 # What the run folder keeps: gauges and counters of racks, replicas, partitions, errors and traffic.
 KEPT = (
     "kafka_cluster_Partition_",

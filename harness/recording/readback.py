@@ -14,6 +14,8 @@ from harness.common.wait import Pending, wait_for
 from harness.recording.payload import author
 from harness.run_folder.run_folder import RunFolder, arrow_schema
 
+__all__ = ["Row", "read_back", "readable", "visible"]
+
 Row = dict[str, Any]
 
 

@@ -22,6 +22,17 @@ import pyarrow.parquet as pq
 from harness.common.atomic_files import write_aside
 from harness.common.errors import RackspanError
 
+__all__ = [
+    "SCHEMA_FILE",
+    "RunFolder",
+    "RunFolderError",
+    "arrow_schema",
+    "host_facts",
+    "read_events",
+    "read_manifest",
+    "schema_file",
+]
+
 SCHEMA_FILE = Path(__file__).with_name("schema.json")
 _ARROW = {"string": pa.string(), "int32": pa.int32(), "int64": pa.int64(), "double": pa.float64()}
 

@@ -35,6 +35,8 @@ from harness.spec.cluster_spec import ClusterSpec
 from harness.spec.rackspan_level import formatted_level
 from harness.spec.replica_assignment import assignment
 
+__all__ = ["DEGRADES", "faults_of", "play", "run_soak"]
+
 DEGRADES = "degrade.patch"  # of a distribution that knows min.insync.racks.degrade
 
 

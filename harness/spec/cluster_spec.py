@@ -22,6 +22,27 @@ from harness.spec.rackspan_level import FEATURE
 from yaml_input.errors import InvalidValue, quoted
 from yaml_input.values import as_text, size
 
+__all__ = [
+    "DOCKER_RACKS",
+    "HEAP",
+    "KRAFT_VERSION",
+    "NAME",
+    "OWN_KEYS",
+    "RACK",
+    "ClusterSpec",
+    "DistributionName",
+    "Heap",
+    "HeapSize",
+    "Name",
+    "NodeOverride",
+    "NodeSettings",
+    "Settings",
+    "json_schema",
+    "load",
+    "parse",
+    "parse_racks",
+]
+
 NAME = r"[a-z]([a-z0-9-]{0,38}[a-z0-9])?"
 RACK = r"(?=.*[A-Za-z0-9])[A-Za-z0-9_/][A-Za-z0-9_./-]{0,49}"
 HEAP = r"[1-9][0-9]{0,6}[mg]"

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Literal
 
+__all__ = ["TIMEOUTS_ONLY"]
+
 Profile = Literal["fast-failover", "kafka-defaults"]
 
 # Detection of a dead broker is governed by the session time-out, that of a slow one by replica.lag.time.max.ms.

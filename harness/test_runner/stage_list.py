@@ -49,8 +49,8 @@ EMPTY_MACHINE = "harness.tests.empty_machine"
 ORDINARY_USER = "harness.tests.ordinary_user"
 KAFKA = ("kafka-patch", "gradle", "build.gradle", "settings.gradle")
 HARNESS = ("harness", "yaml_input", "campaigns", *KAFKA, "Dockerfile", "compose.yaml")
-ANALYSIS = ("spark_analysis", "yaml_input", "rackspan_compat", "harness/run_folder", "docs/results")
-CODE = ("harness", "system_tests", "spark_analysis", "yaml_input", "rackspan_compat", "kafka-patch/kpatch")
+ANALYSIS = ("spark_analysis", "yaml_input", "harness/run_folder", "docs/results")
+CODE = ("harness", "system_tests", "spark_analysis", "yaml_input", "kafka-patch/kpatch")
 HARNESS_TESTS = ("harness/tests", "system_tests/tests")
 PATCH_TESTS = "kafka-patch/kpatch/tests"
 _DRILL = "system_tests/sites/drill_test.py"
@@ -95,7 +95,7 @@ def _default_stages(folder: Path, full: bool) -> list[ListedStage]:
     junit_reports = project_root() / "build/junit/reports"
     return [
         *_checks_of_text(),
-        # These tests also check the documents, the length of files and the public names of all packages.
+        # These tests also check the documents, the length of files and the Python API.
         _with_variants("harness", (".",), reports, full, "not cluster and not documents and not slow", *HARNESS_TESTS),
         ListedStage("JUnit tests of the patches", KAFKA, lambda: gradle_command(["testPatch"]), junit_reports),
         system_stage("outage plan", [PLAN], folder / "plan"),

@@ -13,6 +13,8 @@ from spark_analysis.checker.one_pass import evaluate
 from spark_analysis.checker.record_history import with_histories
 from spark_analysis.checker.runner import Runner
 
+__all__ = ["ANOMALIES", "OK", "UNKNOWN", "CheckResult", "check"]
+
 OK, ANOMALIES, UNKNOWN = "ok", "anomalies", "unknown"
 
 

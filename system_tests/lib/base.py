@@ -34,6 +34,8 @@ from system_tests.lib import acks
 from system_tests.lib.new_topics import KnownTopics
 from system_tests.lib.tested_build import missing_features_named, use_distribution
 
+__all__ = ["HEAP", "PATIENT", "RackTest"]
+
 # Function tests: small nodes that start fast.
 HEAP = {"broker": "256m", "controller": "128m"}
 

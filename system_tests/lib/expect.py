@@ -12,6 +12,34 @@ from harness.ducktape_support.load_service import Acks
 from harness.ducktape_support.steered_service import Row
 from harness.recording.log_errors import Allowed
 
+__all__ = [
+    "AFTER_APPEND",
+    "AT_RACKS",
+    "AT_RACK_PARTITION",
+    "CHANGE_REFUSED",
+    "FEW_REPLICAS",
+    "LEFT_BEFORE_CONNECTED",
+    "NEW_REPLICA",
+    "OVERTAKEN",
+    "PROMPT_S",
+    "RACK_FAILURES",
+    "REFUSED",
+    "REPLICAS_REFUSED",
+    "SPAN_PARTITION",
+    "UNDER_RACKS",
+    "UNDER_RACK_PARTITION",
+    "UNDER_REPLICAS",
+    "all_acknowledged",
+    "all_ended_with",
+    "arrives",
+    "given_up",
+    "in_order",
+    "lost_only_above",
+    "none_of",
+    "once_each",
+    "refusal",
+]
+
 REFUSED = "NOT_ENOUGH_RACKS"
 AFTER_APPEND = "NOT_ENOUGH_RACKS_AFTER_APPEND"
 FEW_REPLICAS = "NOT_ENOUGH_REPLICAS"

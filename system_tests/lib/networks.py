@@ -12,6 +12,8 @@ from harness.ducktape_support.session import NO_NETWORKS
 from harness.network.namespaces import capable
 from harness.network.netns_support import attempt
 
+__all__ = ["Test", "can_be_had", "needs_networks"]
+
 Test = Callable[..., Any]
 
 

@@ -57,7 +57,8 @@ def test_the_cached_copy_has_every_source_of_the_checkout(installed):
     (cached,) = (installed.home / ".cache" / "rackspan").iterdir()
     for name in tracked():
         if not CHECKOUT_ONLY.match(str(name)):
-            assert (cached / name).read_bytes() == (project_root() / name).read_bytes(), name
+            copy = installed.site / "rackspan_launcher.py" if str(name) == "harness/launcher.py" else cached / name
+            assert copy.read_bytes() == (project_root() / name).read_bytes(), name
     assert installed.installed_files() == before
 
 
