@@ -105,6 +105,16 @@ def test_nodes_of_several_need_a_cluster_id(container: Container) -> None:
         assert "kafka-storage.sh random-uuid" in refused.stderr and refused.stderr.count("\n") == 1
 
 
+@pytest.mark.parametrize(
+    "name", ["KAFKA_CFG_NODE_ID", "KAFKA_CFG_SSL_KEY_PASSWORD", "KAFKA_CLIENT_PASSWORDS", "KAFKA_ZOOKEEPER_CONNECT"]
+)
+@pytest.mark.parametrize("others", [{}, SEVERAL | {"CLUSTER_ID": ID}], ids=["alone", "several"])
+def test_variables_of_other_images_are_refused(container, name, others):
+    refused = container.start(**others, **{name: "hidden"})
+    assert refused.returncode == 2 and name in refused.stderr and "hidden" not in refused.stderr
+    assert not container["DATA"].exists()
+
+
 def test_data_of_another_cluster_is_refused_and_its_own_needs_no_id(container: Container) -> None:
     container["DATA"].mkdir()
     (container["DATA"] / "meta.properties").write_text(f"version=1\ncluster.id={ID}\nnode.id=1\n")

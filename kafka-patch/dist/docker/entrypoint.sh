@@ -111,6 +111,16 @@ set_up() {
     --default-configs-dir "$home/config" --mounted-configs-dir "$settings/base" --final-configs-dir "$settings" 2>&1
 }
 
+# Without the settings that these variables hold for other images, the node could start as an open cluster of its own.
+bitnami='^KAFKA_(CFG_.+|KRAFT_CLUSTER_ID|CLIENT_(USERS|PASSWORDS)|(INTER_BROKER|CONTROLLER)_(USER|PASSWORD)|TLS_(TYPE|CLIENT_AUTH))$'
+if found=$(compgen -e | grep -E "$bitnami"); then
+  refuse 2 "these variables are for Bitnami's image: ${found//$'\n'/ }. Rename KAFKA_CFG_NAME to KAFKA_NAME and \
+KAFKA_KRAFT_CLUSTER_ID to CLUSTER_ID, replace the others with Kafka's own settings, and set KAFKA_LOG_DIRS to the folder \
+with your data, such as /bitnami/kafka/data."
+fi
+[ -z "${KAFKA_ZOOKEEPER_CONNECT:-}" ] ||
+  refuse 2 "KAFKA_ZOOKEEPER_CONNECT is set, but Kafka 4 cannot use ZooKeeper. Migrate the cluster to KRaft with Kafka 3.9 first."
+
 LEVELS='(OFF|FATAL|ERROR|WARN|INFO|DEBUG|TRACE|ALL)'
 for name in KAFKA_LOG4J_ROOT_LOGLEVEL KAFKA_TOOLS_LOG4J_LOGLEVEL; do
   level=${!name:-INFO}
