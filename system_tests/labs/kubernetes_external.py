@@ -44,7 +44,7 @@ def serve_outside(cluster: Cluster, out: Path, progress: Progress) -> None:
     [machine] = [each["address"] for each in addresses if each["type"] == "InternalIP"]
     with outside_client(machine, [f"kafka.{_DOMAIN}", *names.values()], settings, "orders", pod_address) as client:
         with progress.step("writes from outside"):
-            advertised = [f"{name}:30{number}" for number, name in names.items()]
+            advertised = [f"{name}:{30000 + number % 86}" for number, name in names.items()]
             expected = {"brokers": advertised, "reaches_pod": False, "wrong_password_rejected": True}
             expect((found := client.report()) == expected, str(expected), found)
         with progress.step("brokers restarted"):

@@ -98,7 +98,9 @@ def test_values_of_4_3_1_4_give_the_same_nodes(helm: Path, values: dict[str, Any
     before = rendered(helm, values, former)
     for chart in (CHART, reused):
         after = rendered(helm, values, chart)
-        assert {name for name in after if "removal-check" not in name} == before.keys()
+        assert {name for name in after if "removal-check" not in name} - {
+            "NetworkPolicy/kafka-brokers"
+        } == before.keys()
         for name, found in before.items():
             if found["kind"] == "StatefulSet":
                 assert after[name]["spec"] == found["spec"]

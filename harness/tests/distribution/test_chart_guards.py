@@ -54,7 +54,7 @@ def test_the_hook_passes_only_if_the_image_lacks_it(
 @pytest.mark.parametrize(
     ("external", "field", "address"),
     [
-        ({}, "nodePort", "kafka-201.zone-b.example.com:30201"),
+        ({"nodePort": "30{id}"}, "nodePort", "kafka-201.zone-b.example.com:30201"),
         ({"host": "{hostIP}", "nodePort": "31{id}"}, "nodePort", "192.0.2.1:31201"),
         ({"type": "LoadBalancer", "port": 443}, "port", "kafka-201.zone-b.example.com:443"),
     ],
@@ -95,7 +95,7 @@ def test_certificates_or_an_explicit_choice_replace_sasl(helm: Path, values: dic
         (SECURE | {"external": OUTSIDE | {"host": "kafka", "type": "LoadBalancer"}}, "a name of its own"),
         (SECURE | {"external": OUTSIDE | {"nodePort": "30100"}}, "nodePort"),
         (SECURE | {"external": OUTSIDE | {"nodePort": "300{id}"}}, "the port 300100"),
-        (SECURE | {"external": OUTSIDE | {"bootstrapNodePort": 30200}}, "the port of broker 200"),
+        (SECURE | {"external": OUTSIDE | {"bootstrapNodePort": 30028}}, "the port of broker 200"),
         (SECURE | {"external": OUTSIDE | {"serviceSpec": {"ports": []}}}, "ports"),
     ],
 )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 import socket
+from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
@@ -16,9 +17,9 @@ from harness.lab.helm import CHART, render
 ID = "u1f0mCSBTk6UBl3gqAEYdg"
 
 
-def rendered(helm: Path, values: dict[str, Any], chart: Path = CHART) -> dict[str, Any]:
+def rendered(helm: Path, values: dict[str, Any], chart: Path = CHART, options: Sequence[str] = ()) -> dict[str, Any]:
     """The objects by KIND/NAME."""
-    found = yaml.safe_load_all(render(helm, values=json.dumps(values), chart=chart))
+    found = yaml.safe_load_all(render(helm, *options, values=json.dumps(values), chart=chart))
     return {f"{each['kind']}/{each['metadata']['name']}": each for each in found if each}
 
 

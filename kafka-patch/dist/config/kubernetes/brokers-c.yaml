@@ -5,7 +5,7 @@ kind: StatefulSet
 metadata:
   name: kafka-c
   labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}
-  annotations: {rackspan.io/revision: "a36f69b69a6d"}
+  annotations: {rackspan.io/revision: "a7f109550127", rackspan.io/defaults: "6"}
 spec:
   serviceName: kafka-brokers
   replicas: 2

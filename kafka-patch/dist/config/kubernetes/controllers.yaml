@@ -5,7 +5,7 @@ kind: StatefulSet
 metadata:
   name: kafka-controller
   labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}
-  annotations: {rackspan.io/revision: "a36f69b69a6d"}
+  annotations: {rackspan.io/revision: "a7f109550127"}
 spec:
   serviceName: kafka-controllers
   replicas: 3

@@ -41,7 +41,7 @@ spec:
           imagePullPolicy: IfNotPresent
           args: [kafka-run-class.sh, io.rackspan.tools.kubernetes.Roller, --bootstrap-server, "kafka-brokers:9092"]
           env:
-            - {name: RACKSPAN_REVISION, value: "a36f69b69a6d"}
+            - {name: RACKSPAN_REVISION, value: "a7f109550127"}
             - {name: LOG_DIR, value: /tmp}
             - {name: KAFKA_HEAP_OPTS, value: "-XX:MaxRAMPercentage=60"}
             - {name: KAFKA_JVM_PERFORMANCE_OPTS, value: "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:+ExitOnOutOfMemoryError -Dsun.net.inetaddr.ttl=5"}

@@ -43,7 +43,8 @@ controllers:
   nodeSelector: {}
   tolerations: []
 
-# Of all pods. Set a field to null to remove it, as OpenShift requires for the three ids.
+openShift: false  # leaves the user and group ids of all pods to the platform
+# Of all pods. Set a field to null to remove it.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 1000
@@ -69,6 +70,9 @@ initContainers: []
 replicationListener: {enabled: false, used: true}
 dnsCacheSeconds: 30  # how long the cluster's DNS caches a pod's address
 
+# The other namespaces whose pods may reach the brokers, or ["*"]. By default all with sasl or tls.clientAuth, else none.
+allowedNamespaces: null
+
 tls:
   secretName: ""  # a Secret with tls.crt, tls.key (PKCS #8) and ca.crt
   clientAuth: false  # require certificates of clients and nodes
@@ -83,7 +87,8 @@ external:
   type: NodePort  # or LoadBalancer
   host: ""  # the name that each broker advertises, with {id}, {zone} or {hostIP}, such as kafka-{id}.example.com
   port: 9094  # of the Services
-  nodePort: ""  # of each broker; "30{id}" for the type NodePort by default, which gives broker 100 the port 30100
+  nodePort: ""  # of each broker; "300{slot}" for the type NodePort by default, which gives broker 100 the port 30014
+  previousPort: ""  # the former nodePort or port, which stays open while the roller applies a change of it
   bootstrapNodePort: 0  # of the Service kafka-external; Kubernetes chooses it by default
   annotations: {}  # of each broker's Service, with {id} or {zone}
   bootstrapAnnotations: {}

@@ -159,6 +159,8 @@
   {{- end }}
 {{- end }}
 {{- include "rackspan.checkReplicationChange" . }}
+{{- include "rackspan.checkDefaults" . }}
+{{- if (.Values.external).enabled }}{{ include "rackspan.checkPortChange" . }}{{ end }}
 {{- $zones := dict }}
 {{- range .Values.zones }}{{ $_ := set $zones (print "kafka-" .name) . }}{{ end }}
 {{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}

@@ -66,6 +66,7 @@ imagePullSecrets:
 {{- if not (hasKey (first .) "enabled") }}
   {{- $context = mergeOverwrite (get (include "rackspan.formerSecurity" . | fromYaml) (last .)) $context }}
 {{- end }}
+{{- if (first .).openShift }}{{ $context = omit $context "runAsUser" "runAsGroup" "fsGroup" }}{{ end }}
 {{- $set := dict }}
 {{- range $name, $value := $context }}{{ if not (kindIs "invalid" $value) }}{{ $_ := set $set $name $value }}{{ end }}{{ end }}
 {{- toJson $set }}

@@ -8,7 +8,7 @@ kind: StatefulSet
 metadata:
   name: kafka-{{ .name }}
   labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}
-  annotations: {rackspan.io/revision: {{ include "rackspan.revision" $ }}}
+  annotations: {rackspan.io/revision: {{ include "rackspan.revision" $ }}, rackspan.io/defaults: "6"}
 spec:
   serviceName: kafka-brokers
   replicas: {{ int .brokers }}
@@ -33,6 +33,7 @@ spec:
       containers:
         - name: kafka
           {{- include "rackspan.image" $ | nindent 10 }}
+          {{- if ($.Values.external).enabled }}{{ include "rackspan.slotArguments" $ }}{{ end }}
           ports: [{{ include "rackspan.brokerPorts" $ }}]
           env:
             - {name: CLUSTER_ID, valueFrom: {configMapKeyRef: {name: kafka-cluster-id, key: CLUSTER_ID}}}

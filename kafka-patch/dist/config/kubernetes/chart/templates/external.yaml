@@ -8,7 +8,7 @@ metadata: {name: kafka-external, labels: {app.kubernetes.io/name: kafka}, annota
 spec:
   type: {{ $external.type }}
   selector: { {{- $selector -}} }
-  ports: [{name: external, port: {{ int $external.port }}, targetPort: 9094{{ with $external.bootstrapNodePort }}, nodePort: {{ int . }}{{ end }}}]
+  ports: [{name: external, port: {{ int $external.port }}, targetPort: 9094{{ with $external.bootstrapNodePort }}, nodePort: {{ int . }}{{ end }}}{{ include "rackspan.previousPort" (list $external "") }}]
   {{- with $external.serviceSpec }}{{ toYaml . | nindent 2 }}{{ end }}
 {{- range $zone := .Values.zones }}
 {{- range until (int .brokers) }}
@@ -24,7 +24,7 @@ spec:
   type: {{ $external.type }}
   publishNotReadyAddresses: true  # a broker can lead partitions before it is ready, and while it shuts down
   selector: { {{- $selector }}, statefulset.kubernetes.io/pod-name: kafka-{{ $zone.name }}-{{ $id }}}
-  ports: [{name: external, port: {{ int $external.port }}, targetPort: 9094{{ with $external.nodePort }}, nodePort: {{ replace "{id}" $id . }}{{ end }}}]
+  ports: [{name: external, port: {{ int $external.port }}, targetPort: 9094{{ with $external.nodePort }}, nodePort: {{ include "rackspan.port" (list . $id) }}{{ end }}}{{ include "rackspan.previousPort" (list $external $id) }}]
   {{- with $external.serviceSpec }}{{ toYaml . | nindent 2 }}{{ end }}
 {{- end }}
 {{- end }}

@@ -45,6 +45,9 @@ spec:
           args: [sh, -c, {{ include "rackspan.removalScript" . | quote }}, sh, {{ include "rackspan.connect" . }}]
           env:
             - {name: RACKSPAN_BROKER_PODS, value: {{ join "," $pods | quote }}}
+            {{- with include "rackspan.changedDefaults" . }}
+            - {name: RACKSPAN_CHANGED_DEFAULTS, value: {{ quote . }}}
+            {{- end }}
             {{- include "rackspan.toolVariables" . }}
           resources: {{ toJson .Values.roller.resources }}
           {{ include "rackspan.containerSecurity" . }}

@@ -6,6 +6,8 @@ import io.rackspan.tools.kubernetes.RemovalCheck.Verdict;
 
 import org.apache.kafka.common.TopicPartition;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+
 import org.junit.jupiter.api.Test;
 
 import java.io.IOException;
@@ -14,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 class RemovalCheckTest {
@@ -56,6 +59,21 @@ class RemovalCheckTest {
         Verdict verdict = RemovalCheck.judge(pods(State.STARTING, State.UNREADY), Set.of("a-100"), SILENT);
         assertEquals(RemovalCheck.ALLOWED, verdict.exitCode());
         assertTrue(verdict.text().startsWith("Warning: The change removes a-101, a-102."), verdict.text());
+    }
+
+    @Test
+    void onlyRunningBrokersOfAnEarlierChartNeedAChoice() throws IOException {
+        assertTrue(hasEarlierDefaults("broker", "rackspan.io/revision"));
+        assertFalse(hasEarlierDefaults("broker", "rackspan.io/defaults"));
+        assertFalse(hasEarlierDefaults("controller", "rackspan.io/revision"));
+        assertFalse(RemovalCheck.hasEarlierDefaults(new ObjectMapper().readTree("{\"items\": []}")));
+    }
+
+    private static boolean hasEarlierDefaults(String component, String annotation) throws IOException {
+        return RemovalCheck.hasEarlierDefaults(new ObjectMapper().readTree("""
+            {"items": [{"metadata": {"annotations": {"%s": "6"}},
+                        "spec": {"selector": {"matchLabels": {"app.kubernetes.io/component": "%s"}}}}]}
+            """.formatted(annotation, component)));
     }
 
     private static int exitCode(State state, RemovalCheck.Kafka kafka, String... kept) throws InterruptedException {

@@ -47,8 +47,11 @@ final class KubernetesApi implements Roller.Kubernetes {
 
     @Override
     public Workload workload() throws IOException, InterruptedException {
-        return Workload.of(call("GET", apps + "/statefulsets" + SELECTOR, null),
-            call("GET", core + "/pods" + SELECTOR, null));
+        return Workload.of(statefulSets(), call("GET", core + "/pods" + SELECTOR, null));
+    }
+
+    JsonNode statefulSets() throws IOException, InterruptedException {
+        return call("GET", apps + "/statefulsets" + SELECTOR, null);
     }
 
     @Override

@@ -5,6 +5,8 @@ import io.rackspan.tools.racks.common.Report;
 
 import org.apache.kafka.common.TopicPartition;
 
+import com.fasterxml.jackson.databind.JsonNode;
+
 import net.sourceforge.argparse4j.inf.ArgumentParserException;
 
 import java.io.IOException;
@@ -15,8 +17,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The Helm chart's hook before an upgrade or a rollback. It fails if the change removes a broker that has replicas.
- * It asks Kafka only about a change that removes brokers, so every other change can repair a cluster in any state.
+ * The Helm chart's hook before an upgrade or a rollback. It fails if the change removes a broker that has replicas,
+ * or if a changed default would cut off clients. It asks Kafka only about a change that removes brokers, so every other
+ * change can repair a cluster in any state.
  */
 public final class RemovalCheck {
 
@@ -44,12 +47,26 @@ public final class RemovalCheck {
         Set<String> kept = Set.of(PodEnvironment.variable("RACKSPAN_BROKER_PODS").split(","));
         Verdict verdict;
         try {
-            verdict = judge(PodEnvironment.kubernetes().workload().pods(), kept, new KafkaQueries(List.of(args)));
+            KubernetesApi kubernetes = PodEnvironment.kubernetes();
+            String choices = System.getenv("RACKSPAN_CHANGED_DEFAULTS");
+            verdict = choices != null && hasEarlierDefaults(kubernetes.statefulSets()) ? new Verdict(REJECTED, choices)
+                : judge(kubernetes.workload().pods(), kept, new KafkaQueries(List.of(args)));
         } catch (IOException e) {
             verdict = new Verdict(UNKNOWN, "Cannot list the brokers in Kubernetes: " + e + WAYS_OUT);
         }
         System.out.println(verdict.text());
         System.exit(verdict.exitCode());
+    }
+
+    /** True if a chart before 4.3.1-6 made the brokers. Under Argo CD, the chart cannot look that up itself. */
+    static boolean hasEarlierDefaults(JsonNode statefulSets) {
+        for (JsonNode set : statefulSets.path("items")) {
+            if (set.at("/spec/selector/matchLabels").path("app.kubernetes.io/component").asText().equals("broker")
+                    && !set.at("/metadata/annotations").has("rackspan.io/defaults")) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Compares the names of pods, because a node id in another StatefulSet gets an empty volume. */

@@ -1,0 +1,25 @@
+{{- if include "rackspan.limitsNamespaces" . -}}
+# Only these namespaces reach the brokers. To admit clients of another one, add a namespaceSelector to the first rule.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: kafka-brokers, labels: {app.kubernetes.io/name: kafka}}
+spec:
+  podSelector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: kafka}]
+      from:
+        - podSelector: {}  # the brokers' own namespace
+{{- with .Values.allowedNamespaces }}
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }}}]}
+{{- end }}
+{{- if (.Values.external).enabled }}
+    - ports: [{port: external}]
+{{- end }}
+{{- if .Values.monitoring.enabled }}
+    - ports: [{port: metrics}]
+{{- end }}
+    # A named port matches only pods that have it, so this also covers outdated ones while the listener is removed.
+    - ports: [{port: replication}]
+      from: [{podSelector: {}}]
+{{- end }}

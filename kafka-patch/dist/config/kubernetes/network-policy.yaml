@@ -1,0 +1,16 @@
+# Generated from the defaults of the Helm chart in config/kubernetes/chart.
+# Only these namespaces reach the brokers. To admit clients of another one, add a namespaceSelector to the first rule.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: kafka-brokers, labels: {app.kubernetes.io/name: kafka}}
+spec:
+  podSelector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: kafka}]
+      from:
+        - podSelector: {}  # the brokers' own namespace
+    - ports: [{port: metrics}]
+    # A named port matches only pods that have it, so this also covers outdated ones while the listener is removed.
+    - ports: [{port: replication}]
+      from: [{podSelector: {}}]
