@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.inspect;
 
+import org.junit.jupiter.api.Test;
+
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Broker;
+import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.ClusterView.Voter;
 import io.rackspan.tools.racks.common.CapturedOutput;
@@ -10,8 +13,6 @@ import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.common.Views;
 import io.rackspan.tools.racks.inspect.OkToStopVerb.Request;
-
-import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.Map;
@@ -83,5 +84,42 @@ final class OkToStopVerbTest {
         CapturedOutput result = stop(Views.of("abc".repeat(7), topics), 1);
         assertEquals("Not OK to stop broker 1: 200 topics would be affected.", result.firstLine());
         assertTrue(result.text().lines().count() <= Report.MAX_LINES, result.text());
+    }
+
+    private static ClusterView leaderless(String racks, List<Integer> isr, List<Integer> elr) {
+        return Views.of(racks, Views.topic("t", Map.of(), new Partition(0, -1, List.of(1, 2, 3), isr, elr, List.of())));
+    }
+
+    @Test
+    void stoppedBrokersWithTheLastCopiesAreNotOk() throws Exception {
+        ClusterView view = leaderless("ABcD", List.of(), List.of(1, 2));
+        for (int holder : List.of(1, 2)) {
+            CapturedOutput refused = stop(view, holder);
+            assertEquals(1, refused.exitCode());
+            refused.assertContains("the last copy", "kafka:9092 recover", "ok-to-stop " + holder + " --restart");
+            refused.assertOmits("--accept-topic");
+        }
+        assertEquals(1, run(view, new Request(List.of(), "a", List.of()), true).exitCode());
+        assertEquals(1, stop(view, 1, "t").exitCode(), "accepting an outage does not accept a loss");
+        assertEquals(1, stop(leaderless("ABC", List.of(1), List.of()), 1).exitCode(), "the last member of an ISR");
+        assertEquals(List.of(0, 0), List.of(stop(view, 3).exitCode(), stop(view, 4).exitCode()));
+    }
+
+    @Test
+    void everyReplicaMayBeTheLastCopyIfNoneIsKnownToBeComplete() throws Exception {
+        ClusterView view = leaderless("aBC", List.of(), List.of());
+        assertEquals(List.of(1, 1), List.of(stop(view, 1).exitCode(), stop(view, 2).exitCode()));
+    }
+
+    @Test
+    void aStoppedBrokerIsOkWhileAnotherReplicaLeads() throws Exception {
+        Partition led = Views.partition(List.of(1, 2, 3), 3).withElr(List.of(1));
+        assertEquals(0, stop(Views.of("ABc", Views.topic("t", Map.of(Views.MIN_REPLICAS, "2"), led)), 1).exitCode());
+    }
+
+    @Test
+    void aRestartMayBringTheLastCopyBack() throws Exception {
+        Request restart = new Request(List.of(1, 2), null, List.of(), true);
+        assertEquals(0, run(leaderless("ABc", List.of(), List.of(1, 2)), restart, false).exitCode());
     }
 }

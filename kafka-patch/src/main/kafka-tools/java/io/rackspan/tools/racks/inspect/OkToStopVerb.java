@@ -35,10 +35,19 @@ import java.util.stream.Stream;
 public final class OkToStopVerb implements Verb {
 
     private static final String ACCEPT = "--accept-topic";
+    private static final String RESTART = "--restart";
     private static final int TOPICS_IN_COMMAND = 5;
 
-    /** @param rack the rack to stop, or null if nodes are named */
-    public record Request(List<Integer> nodes, String rack, List<String> acceptedTopics) { }
+    /**
+     * @param rack      the rack to stop, or null if nodes are named
+     * @param isRestart true if the nodes return with their disks
+     */
+    public record Request(List<Integer> nodes, String rack, List<String> acceptedTopics, boolean isRestart) {
+
+        public Request(List<Integer> nodes, String rack, List<String> acceptedTopics) {
+            this(nodes, rack, acceptedTopics, false);
+        }
+    }
 
     /** @param accepted the obstacles in accepted topics, which do not count */
     record Check(ClusterView view, Loss loss, List<Obstacle> obstacles, List<Obstacle> accepted) { }
@@ -61,13 +70,15 @@ public final class OkToStopVerb implements Verb {
             .help("Wait up to this long for replicas or controllers to catch up (default: 0).");
         parser.addArgument(ACCEPT).metavar("TOPIC[,...]").action(Arguments.append())
             .help("Accept that this topic is unavailable during the stop. Can be repeated.");
+        parser.addArgument(RESTART).action(Arguments.storeTrue())
+            .help("The nodes return with their disks, so they may have the last copy of a partition without a leader.");
     }
 
     @Override
     public int run(Invocation call) throws ExecutionException, InterruptedException, UsageException {
         Request request = new Request(call.list("brokers"), call.options().getString("rack"),
             call.<String>list("accept_topic").stream().flatMap(value -> Arrays.stream(value.split(",", -1)))
-                .map(String::trim).toList());
+                .map(String::trim).toList(), call.options().getBoolean("restart"));
         if (request.nodes.isEmpty() == (request.rack == null)) {
             throw new UsageException("Name either the ids of the nodes to stop, or a rack with --rack.");
         }
@@ -96,7 +107,9 @@ public final class OkToStopVerb implements Verb {
             .collect(Collectors.toSet());
         Map<Boolean, List<Obstacle>> split = StopCheck.obstacles(view, loss).stream()
             .collect(Collectors.partitioningBy(obstacle -> accepted.contains(obstacle.topic())));
-        return new Check(view, loss, split.get(false), split.get(true));
+        List<Obstacle> lastCopies = request.isRestart ? List.of() : StopCheck.lastCopies(view, loss);
+        return new Check(view, loss, Stream.concat(lastCopies.stream(), split.get(false).stream()).toList(),
+            split.get(true));
     }
 
     /** True if all obstacles can go away by themselves. */
@@ -125,6 +138,7 @@ public final class OkToStopVerb implements Verb {
         addObstacles(report, check.obstacles);
         if (!check.accepted.isEmpty()) {
             report.note("Accepted as unavailable during the stop: " + Report.some(topics(check.accepted)) + ".");
+            report.note("Keep the disks, which may have the last copy of those topics.");
         }
         List<String> unsafe = topics(check.accepted.stream().filter(each -> losesRecords(check, each)).toList());
         if (!unsafe.isEmpty()) {
@@ -171,7 +185,13 @@ public final class OkToStopVerb implements Verb {
     }
 
     private static void addNextSteps(Report report, Request request, Check check, Output output) {
-        List<Obstacle> obstacles = check.obstacles;
+        List<Obstacle> obstacles =
+            check.obstacles.stream().filter(obstacle -> !obstacle.reason().equals(StopCheck.LAST_COPY)).toList();
+        if (obstacles.size() < check.obstacles.size()) {
+            report.next("Start the brokers with their data. See what the partitions are waiting for:",
+                output.command("recover"));
+            report.next("To check only a restart that keeps the disks:", command(request, List.of(), output, RESTART));
+        }
         List<Obstacle> lasting = obstacles.stream().filter(obstacle -> !isTemporary(obstacle)).toList();
         if (lasting.isEmpty() && !obstacles.isEmpty()) {
             report.next("Wait until they have caught up:", command(request, List.of(), output, "--wait", "300"));
@@ -216,6 +236,9 @@ public final class OkToStopVerb implements Verb {
         List<String> topics = Stream.concat(request.acceptedTopics.stream(), accept.stream()).toList();
         if (!topics.isEmpty()) {
             words.add(ACCEPT + "=" + String.join(",", topics)); // A topic name can start with a dash.
+        }
+        if (request.isRestart) {
+            words.add(RESTART);
         }
         words.addAll(List.of(more));
         return output.command(words);

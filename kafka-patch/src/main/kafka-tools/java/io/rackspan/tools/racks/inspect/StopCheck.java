@@ -15,6 +15,7 @@ import io.rackspan.prediction.LeaderRule.Refusal;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Finds what would suffer from a clean shutdown of brokers: what works now and would not, and what waits for replicas already. */
 public final class StopCheck {
@@ -29,6 +30,9 @@ public final class StopCheck {
      * @param waitFor   the replicas that have to be in sync before, or the voters that have to be back; empty if waiting does not help
      */
     public record Obstacle(String topic, int partition, Verdict answer, String reason, List<Integer> waitFor) { }
+
+    static final String LAST_COPY =
+        "there is no leader, and these brokers may have the last copy of acknowledged records; keep their disks";
 
     private StopCheck() {
     }
@@ -48,6 +52,23 @@ public final class StopCheck {
                 if (!Collections.disjoint(partition.replicas(), loss.brokers()))
                     add(found, view, topic, partition, loss);
         return found;
+    }
+
+    /**
+     * The partitions that may lose records if the brokers do not return with their disks, whether or not they run now.
+     * Only a leader shows that another replica is complete: one that is down may have lost its data meanwhile.
+     */
+    static List<Obstacle> lastCopies(ClusterView view, Loss loss) {
+        return view.topics().values().stream().flatMap(topic -> topic.partitions().stream()
+            .filter(partition -> partition.leader() < 0 && awaited(view, partition).stream().anyMatch(loss::has))
+            .map(partition -> new Obstacle(topic.name(), partition.index(), Verdict.NO, LAST_COPY, List.of()))).toList();
+    }
+
+    /** The replicas that are known to be complete, or all if there is none or their logs are being compared. */
+    private static List<Integer> awaited(ClusterView view, Partition partition) {
+        List<Integer> complete = Stream.of(partition.isr(), partition.elr(), partition.electable().members())
+            .flatMap(List::stream).filter(view.brokers()::containsKey).toList();
+        return complete.isEmpty() || partition.recovery() != null ? partition.replicas() : complete;
     }
 
     /** A lost quorum is an obstacle of its own: the others are those that a quorum leaves. */
