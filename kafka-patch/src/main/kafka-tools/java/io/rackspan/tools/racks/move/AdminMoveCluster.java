@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.move;
 
-import io.rackspan.tools.racks.common.UsageException;
-import io.rackspan.tools.racks.connect.Invocation;
-import io.rackspan.tools.racks.drain.AdminDrainCluster;
-
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionReplica;
 import org.apache.kafka.common.errors.InvalidTopicException;
+import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.errors.ReplicaNotAvailableException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.utils.Time;
+
+import io.rackspan.tools.racks.common.UsageException;
+import io.rackspan.tools.racks.connect.Invocation;
+import io.rackspan.tools.racks.drain.AdminDrainCluster;
 
 import java.util.HashMap;
 import java.util.List;
@@ -55,7 +57,7 @@ final class AdminMoveCluster implements Mover.Cluster {
                                              Map<TopicPartitionReplica, String> directories)
             throws ExecutionException, InterruptedException {
         Map<String, String> unthrottled = throttle.add(inventory, moves);
-        Map<TopicPartition, String> rejected = announce(directories);
+        Map<TopicPartition, String> rejected = announce(call.admin(), directories);
         for (List<Move> batch : AdminDrainCluster.batches(moves)) {
             Map<TopicPartition, Optional<NewPartitionReassignment>> request = new HashMap<>();
             for (Move move : batch) {
@@ -77,19 +79,22 @@ final class AdminMoveCluster implements Mover.Cluster {
      * Tells brokers where to create their new replicas, before those exist. A broker responds that it has no such
      * replica, and remembers the directory. Returns the reason for each partition whose directory is rejected.
      */
-    private Map<TopicPartition, String> announce(Map<TopicPartitionReplica, String> directories)
+    static Map<TopicPartition, String> announce(Admin admin, Map<TopicPartitionReplica, String> directories)
             throws ExecutionException, InterruptedException {
         Map<TopicPartition, String> rejected = new HashMap<>();
-        for (var response : call.admin().alterReplicaLogDirs(directories).values().entrySet()) {
+        for (var response : admin.alterReplicaLogDirs(directories).values().entrySet()) {
             TopicPartitionReplica replica = response.getKey();
             try {
                 response.getValue().get();
             } catch (ExecutionException e) {
-                // Kafka accepts no directory for a topic with a very long name, and chooses one itself.
                 Throwable cause = e.getCause();
-                if (!(cause instanceof ReplicaNotAvailableException || cause instanceof InvalidTopicException)) {
-                    rejection(response.getValue()).ifPresent(reason -> rejected.put(
-                        new TopicPartition(replica.topic(), replica.partition()), "broker " + replica.brokerId()
+                TopicPartition id = new TopicPartition(replica.topic(), replica.partition());
+                if (cause instanceof KafkaStorageException) { // It is retriable, but lasts until a restart.
+                    rejected.put(id, "broker " + replica.brokerId() + " has an offline log directory, and takes no "
+                        + "replica that was in it until the broker is restarted");
+                } else if (!(cause instanceof ReplicaNotAvailableException || cause instanceof InvalidTopicException)) {
+                    // Kafka accepts no directory for a topic with a very long name, and chooses one itself.
+                    rejection(response.getValue()).ifPresent(reason -> rejected.put(id, "broker " + replica.brokerId()
                         + " rejected log directory " + directories.get(replica) + ": " + reason));
                 }
             }

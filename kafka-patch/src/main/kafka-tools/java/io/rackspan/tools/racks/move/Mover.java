@@ -348,7 +348,9 @@ final class Mover {
             if (slots.stream().allMatch(slot -> slot != null && space.isClear(slot, size))) {
                 move.added().forEach(broker -> copying.merge(broker, 1, Integer::sum));
                 slots.forEach(slot -> slot.count(size, 1));
-                chosen.put(move, slots.stream().filter(space::isChoice)
+                // A broker with an offline directory may reject the replica, and the reassignment would never end.
+                chosen.put(move, slots.stream()
+                    .filter(slot -> space.isChoice(slot) || now.storageOf(slot.disk.broker).hasOfflineDirectory())
                     .collect(Collectors.toMap(slot -> move.replica(slot.disk.broker), slot -> slot.path)));
             }
         }
