@@ -39,7 +39,7 @@ public final class PlannedSettings {
             String name = equals < 0 ? argument : argument.substring(0, equals);
             String value = equals < 0 ? "" : argument.substring(equals + 1).trim();
             if (!ClusterView.SETTINGS.contains(name))
-                throw new UsageException("--set " + argument + ": predictions depend only on these settings: " +
+                throw new UsageException("--set " + name + ": predictions depend only on these settings: " +
                     String.join(", ", new TreeSet<>(ClusterView.SETTINGS)) + ".");
             Set<String> words = WORDS.get(name);
             if (words == null ? !value.matches("0*[1-9]\\d{0,8}") : !words.contains(value))

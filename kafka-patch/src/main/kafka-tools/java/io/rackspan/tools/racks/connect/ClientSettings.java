@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.connect;
 
-import io.rackspan.tools.racks.common.UsageException;
-
 import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.config.ConfigDef.ConfigKey;
+import org.apache.kafka.common.config.ConfigDef.Type;
 
 import net.sourceforge.argparse4j.inf.Namespace;
+
+import io.rackspan.tools.racks.common.UsageException;
 
 import java.io.IOException;
 import java.io.StringReader;
@@ -17,11 +19,15 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Properties;
+import java.util.regex.Pattern;
 
 /** Creates the admin client from --bootstrap-server and --command-config. */
 public final class ClientSettings {
 
     private static final String BACKSLASH = "In a properties file, write \\\\ or / for each backslash.";
+    /** A secret's name with a value, as after a forgotten line break or a backslash at the end of a line. */
+    private static final Pattern SECRET =
+        Pattern.compile("(?i)(password|secret|jaas\\.config|keystore\\.key|user\\.info)\\s*(=|:\\s)");
 
     private ClientSettings() {
     }
@@ -45,7 +51,9 @@ public final class ClientSettings {
         try {
             return new Connection(new AdminClientConfig(settings));
         } catch (KafkaException e) {
-            String cause = cause(e);
+            // A config provider may have read the rejected value from a file of secrets.
+            String cause =
+                cause(e).replaceAll("(?s)Invalid value .* for configuration ", "Invalid value for configuration ");
             if (cause.startsWith("No resolvable bootstrap urls")) { // DNS may be down, so this is not a usage error.
                 throw new KafkaException("No host name in --bootstrap-server " + bootstrapServers + " can be resolved");
             }
@@ -73,7 +81,22 @@ public final class ClientSettings {
                 || settings.getProperty(name).trim().equals("{"))) {
             throw invalid(file, "it is not a properties file with one NAME=VALUE on each line.");
         }
+        rejectMisplacedSecrets(file, settings);
         return settings;
+    }
+
+    /** The client's messages and logs hide only the values of the settings that it knows to be secret. */
+    private static void rejectMisplacedSecrets(String file, Properties settings) throws UsageException {
+        for (ConfigKey key : AdminClientConfig.configDef().configKeys().values()) {
+            String value = key.type == Type.PASSWORD ? "" : settings.getProperty(key.name, "");
+            if (SECRET.matcher(value).find()) {
+                throw invalid(file, "the value of " + key.name + " contains another setting. Give each setting its "
+                    + "own line, and remove any backslash from the end of the line before it.");
+            }
+            if (key.name.endsWith(".url") && value.matches("https?://[^/]*@.*")) {
+                throw invalid(file, key.name + " contains credentials, which the client does not send. Remove them.");
+            }
+        }
     }
 
     /** Follows a byte order mark, which Windows editors write. Other files are ISO 8859-1, as for Kafka's tools. */
