@@ -65,11 +65,12 @@ public record RackFailures(int availability, int data) {
 
     /** One replica; `rack` is null on a broker that is not registered. */
     private record Role(String rack, boolean alive, boolean leads, boolean inSync, boolean eligible, boolean added,
-                        boolean electable) {
+                        boolean electable, boolean stores) {
 
         static Role of(ClusterView view, Partition partition, int replica) {
             return new Role(view.rackOf(replica), view.isAlive(replica), partition.leader() == replica, partition.isr().contains(replica),
-                partition.elr().contains(replica), partition.adding().contains(replica), partition.electable().mayLead(replica));
+                partition.elr().contains(replica), partition.adding().contains(replica), partition.electable().mayLead(replica),
+                !view.ableToStore(List.of(replica)).isEmpty());
         }
     }
 
@@ -83,7 +84,8 @@ public record RackFailures(int availability, int data) {
         SortedSet<String> racks = view.racksOf(partition.replicas());
         int data = borne(racks, losses.racks, lost -> Predictor.predict(view, topic, partition, losses.unclean(lost), Verdict.YES).safe() == Verdict.YES);
         return new RackFailures(
-            borne(racks, losses.racks, lost -> available(Predictor.predict(view, topic, partition, losses.clean(lost), Verdict.YES))),
+            borne(racks, losses.racks, lost -> available(BlockedDisks.apply(view, topic, partition,
+                Predictor.predict(view, topic, partition, losses.clean(lost), Verdict.YES)))),
             Math.max(0, data));
     }
 

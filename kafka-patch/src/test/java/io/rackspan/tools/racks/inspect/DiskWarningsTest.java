@@ -127,4 +127,28 @@ final class DiskWarningsTest {
             harmless.assertOmits("/disk");
         }
     }
+
+    private static CapturedOutput whatIf(ClusterView view, int lost) throws Exception {
+        return CapturedOutput.of(true,
+            output -> WhatIfVerb.run(view, view.topics().values(), List.of(Loss.ofBrokers(List.of(lost))), output));
+    }
+
+    @Test
+    void predictionsDoNotCountOnABlockedDisk() throws Exception {
+        ClusterView healthy =
+            Views.of("abc", Views.topic("t", Map.of(Views.MIN_RACKS, "2"), Views.partition(List.of(1, 2, 3))));
+        ClusterView view = healthy.withBlockedDisks(List.of(3));
+        assertEquals(List.of(0, 1, 0),
+            List.of(whatIf(healthy, 1).exitCode(), whatIf(view, 1).exitCode(), whatIf(view, 3).exitCode()));
+        whatIf(view, 2).assertContains("full or hung disk");
+        assertEquals(0, CapturedOutput.of(true, output -> StatusVerb.run(view, view.topics().values(), output)).json()
+            .at("/topics/0/maxRackFailures/withoutLosingAvailability").asInt());
+    }
+
+    @Test
+    void aNewLeaderWithABlockedDiskMayKeepItsPartition() throws Exception {
+        ClusterView view = Views.of("abc", Views.topic("t", Map.of(), Views.partition(List.of(1, 2, 3))));
+        assertEquals(3, whatIf(view.withBlockedDisks(List.of(2)), 1).exitCode());
+        assertEquals(0, whatIf(view.withBlockedDisks(List.of(3)), 1).exitCode());
+    }
 }

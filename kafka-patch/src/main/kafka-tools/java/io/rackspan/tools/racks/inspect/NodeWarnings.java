@@ -4,14 +4,20 @@ package io.rackspan.tools.racks.inspect;
 import org.apache.kafka.clients.ClientUtils;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.network.ChannelBuilder;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListPartitionReassignmentsRequest;
 import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
 
 import io.rackspan.common.BlockingClient;
 import io.rackspan.prediction.ClusterView;
+import io.rackspan.prediction.Verdict;
+import io.rackspan.tools.racks.common.Output;
+import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.connect.ClientSettings;
 import io.rackspan.tools.racks.connect.Invocation;
@@ -34,7 +40,26 @@ public final class NodeWarnings {
     private NodeWarnings() {
     }
 
-    /** Warns of failed, hung, full and slow log directories, and returns the view with the full and hung ones. */
+    /** As {@link #addDisks}, but only warns if their state is unknown, because status has more to report. */
+    static ClusterView addKnownDisks(Invocation call, ClusterView view) throws InterruptedException, UsageException {
+        try {
+            return addDisks(call, view);
+        } catch (TimeoutException e) {
+            call.output().warn(UNKNOWN, Report.capitalized(e.getMessage()));
+            return view;
+        }
+    }
+
+    /** UNKNOWN after {@link #addKnownDisks} has failed. */
+    static Verdict areDisksKnown(Output output) {
+        return output.warnings().stream().anyMatch(each -> each.kind().equals(UNKNOWN)) ? Verdict.UNKNOWN : Verdict.YES;
+    }
+
+    /**
+     * Warns of failed, hung, full and slow log directories, and returns the view with the full and hung ones.
+     *
+     * @throws TimeoutException if their state is unknown
+     */
     static ClusterView addDisks(Invocation call, ClusterView view) throws InterruptedException, UsageException {
         return withDisks(call, view, (disks, running) -> disks.addTo(call.output(), view, running));
     }
@@ -52,16 +77,13 @@ public final class NodeWarnings {
             return view;
         }
         try {
-            Collection<Node> running =
-                call.admin().describeCluster(new DescribeClusterOptions().timeoutMs(TIMEOUT_MS)).nodes().get();
+            Collection<Node> running = call.admin()
+                .describeCluster(new DescribeClusterOptions().timeoutMs(BROKERS_ASKED * TIMEOUT_MS)).nodes().get();
             DiskWarnings disks = read(call, running).withSizes(call.admin());
             report.accept(disks, running.stream().map(Node::id).toList());
             return view.withBlockedDisks(disks.blockedBrokers());
         } catch (IOException | ExecutionException e) {
-            if (call.output().warnings().stream().noneMatch(warning -> warning.kind().equals(UNKNOWN))) {
-                call.output().warn(UNKNOWN, "The state of the log directories is unknown: " + e.getMessage());
-            }
-            return view;
+            throw new TimeoutException("the state of the log directories is unknown: " + e.getMessage(), e);
         }
     }
 
@@ -75,9 +97,14 @@ public final class NodeWarnings {
         try (BlockingClient client = new BlockingClient(channels, TIMEOUT_MS)) {
             for (Node broker : brokers.stream().sorted(gatewayFirst).limit(BROKERS_ASKED).toList()) {
                 try {
-                    return DiskWarnings.in(client.send(InetSocketAddress.createUnresolved(broker.host(), broker.port()),
+                    var response = (ListPartitionReassignmentsResponseData) client.send(
+                        InetSocketAddress.createUnresolved(broker.host(), broker.port()),
                         new ListPartitionReassignmentsRequest.Builder(
-                            new ListPartitionReassignmentsRequestData().setTopics(List.of()))));
+                            new ListPartitionReassignmentsRequestData().setTopics(List.of())));
+                    if (response.errorCode() == Errors.NONE.code()) {
+                        return DiskWarnings.in(response);
+                    }
+                    failure = new IOException(Errors.forCode(response.errorCode()).message());
                 } catch (IOException e) {
                     failure = e;
                 }

@@ -91,7 +91,7 @@ public final class StatusVerb implements Verb {
     @Override
     public int run(Invocation call) throws ExecutionException, InterruptedException, UsageException {
         ClusterReader.Snapshot snapshot = call.snapshot();
-        ClusterView view = NodeWarnings.addDisks(call, call.located(snapshot.view()));
+        ClusterView view = NodeWarnings.addKnownDisks(call, call.located(snapshot.view()));
         QuorumWarnings.read(call, view).addTo(call.output(), view, call.output().isJson());
         Collection<Topic> topics = call.selectedTopics(view);
         TransactionCluster cluster = new AdminTransactionCluster(call.admin(), call.connection().gateway().id(),
@@ -116,7 +116,7 @@ public final class StatusVerb implements Verb {
         List<Rows> found = topics.stream().map(topic -> rows(view, losses, topic)).toList();
         Verdict answer = found.stream().flatMap(rows -> rows.now().stream()).map(Prediction::fine).reduce(Quorum.after(view, Loss.NONE), Verdict::and)
             .and(Verdict.of(DiskWarnings.effectOnWrites(output).isEmpty() && QuorumWarnings.defect(output).isEmpty()));
-        answer = answer.and(transactions.answer());
+        answer = answer.and(transactions.answer()).and(NodeWarnings.areDisksKnown(output));
         // A degraded topic accepts writes on either side of a cut.
         if (output.reach().splitsAnIsr(topics.stream().filter(topic -> DegradeVerb.of(topic) == null).toList())) {
             answer = output.confirm(answer, List.of());

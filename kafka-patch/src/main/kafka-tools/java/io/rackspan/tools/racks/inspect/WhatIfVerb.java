@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.inspect;
 
+import net.sourceforge.argparse4j.impl.Arguments;
+import net.sourceforge.argparse4j.inf.ArgumentParser;
+
+import io.rackspan.prediction.BlockedDisks;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.Loss;
@@ -17,9 +21,6 @@ import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.connect.Invocation;
 import io.rackspan.tools.racks.connect.Verb;
 import io.rackspan.tools.racks.move.PlannedMoves;
-
-import net.sourceforge.argparse4j.impl.Arguments;
-import net.sourceforge.argparse4j.inf.ArgumentParser;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -71,7 +72,7 @@ public final class WhatIfVerb implements Verb {
         if ((each == null) == lose.isEmpty()) {
             throw new UsageException("Give either --lose or --all-racks.");
         }
-        ClusterView view = call.read();
+        ClusterView view = NodeWarnings.addDisks(call, call.read());
         String file = call.options().getString("reassignment");
         if (file != null) {
             view = PlannedMoves.apply(view, PlannedMoves.read(Path.of(file), view));
@@ -105,6 +106,7 @@ public final class WhatIfVerb implements Verb {
             Map<String, Object> document = Output.document("what-if", answer);
             document.put("cluster", Summary.ofCluster(view));
             document.put("scenarios", documents);
+            document.put("warnings", output.warnings());
             output.json(document);
         } else {
             report.print();
@@ -115,7 +117,8 @@ public final class WhatIfVerb implements Verb {
     private static Scenario scenario(ClusterView view, Collection<Topic> topics, Loss loss) {
         Verdict quorum = Quorum.after(view, loss);
         return new Scenario(loss, quorum, topics.stream().map(topic -> new Impact(view, topic,
-            topic.partitions().stream().map(partition -> Predictor.predict(view, topic, partition, loss, quorum)).toList())).toList());
+            topic.partitions().stream().map(partition -> BlockedDisks.apply(view, topic, partition,
+                Predictor.predict(view, topic, partition, loss, quorum))).toList())).toList());
     }
 
     /** With `brief` only partitions that suffer, as for many scenarios. */
