@@ -9,6 +9,7 @@ from confluent_kafka import KafkaError, Producer
 from harness.common.wait import Pending, pause, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.rack import rack_down
+from harness.spec.rackspan_level import at_level
 from system_tests.lib import expect, wire
 from system_tests.lib.acks import CALM
 from system_tests.lib.base import RackTest
@@ -56,8 +57,8 @@ class Markers(RackTest):
             assert len(self.read(kafka, "t", committed=True)) == 1
 
     def test_a_marker_waits_for_a_partition_without_a_leader(self) -> None:
-        """Stock Kafka takes such a partition for deleted, and completes the transaction without its marker."""
-        with self.racks(self.spec("a:1,b:1", settings=CALM | INTERNAL), shared=False) as kafka:
+        """Also at level 0. Stock Kafka takes such a partition for deleted, and completes without its marker."""
+        with self.racks(self.spec("a:1,b:1", settings=CALM | INTERNAL, **at_level(0)), shared=False) as kafka:
             topics = self.topics(kafka)
             topics.create("offline", [[2]])
             topics.create("free", [[1]])

@@ -84,6 +84,11 @@ final class Coordinator {
         coordinator.onResignation(0, Option.apply(log.epoch));
     }
 
+    /** The sender thread can put markers back into a queue just after the resignation has emptied it. */
+    void resignWithoutRemovingMarkers() {
+        state.removeTransactionsForTxnTopicPartition(0, log.epoch);
+    }
+
     Optional<TransactionMetadata> cached(String id) {
         Option<CoordinatorEpochAndTxnMetadata> found = state.getTransactionState(id).getOrElse(Option::empty);
         return found.isDefined() ? Optional.of(found.get().transactionMetadata()) : Optional.empty();
@@ -166,9 +171,10 @@ final class Coordinator {
         }
 
         @Override
-        public void loaded(TopicPartition partition, int epoch, TransactionMetadata transaction) {
-            if (removed != Rule.LOADED_RECORDS_NEED_REPLICATION) {
-                super.loaded(partition, epoch, transaction);
+        public void loadedAhead(TopicPartition partition, int epoch, TransactionMetadata transaction, long end) {
+            boolean isOngoing = transaction.state() == TransactionState.ONGOING;
+            if (removed != (isOngoing ? Rule.LOADED_RECORDS_NEED_REPLICATION : Rule.LOADED_OUTCOMES_NEED_REPLICATION)) {
+                super.loadedAhead(partition, epoch, transaction, end);
             }
         }
 

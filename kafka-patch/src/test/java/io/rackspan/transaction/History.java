@@ -26,6 +26,7 @@ import java.util.function.Consumer;
 final class History {
 
     private static final int STEPS = 400;
+    private static final int MARKER_PAUSE_MS = 100;
     private static final int CALM_ROUNDS = 30;
     private static final List<TransactionState> PREPARED =
         List.of(TransactionState.PREPARE_COMMIT, TransactionState.PREPARE_ABORT);
@@ -53,8 +54,6 @@ final class History {
     private Coordinator deposed;
     private int failoverAppend = -1;
     private boolean hasForcedFailover;
-    private boolean keepsLoadedPrepares = true;
-    private boolean isSwitchedOff;
 
     /** @param removed null for the product as it is */
     History(int seed, Rule removed) {
@@ -82,14 +81,6 @@ final class History {
     /** Adds a failover that directly follows the append with this number and loses all that it can. */
     History withFailoverAfter(int append) {
         failoverAppend = append;
-        return this;
-    }
-
-    /** Runs Kafka's own logic, and lets a second failover lose a Prepare record that a coordinator has loaded. */
-    History asStockWithLostPrepares() {
-        keepsLoadedPrepares = false;
-        isSwitchedOff = true;
-        CONFIGS.forEach(config -> config.isOn = false);
         return this;
     }
 
@@ -174,7 +165,7 @@ final class History {
     }
 
     private void afterStep() {
-        time.sleep(1);
+        time.sleep(MARKER_PAUSE_MS / 4);
         if (failoverAppend >= 0 && log.appends >= failoverAppend && log.unsafe() > 0 && !hasForcedFailover) {
             hasForcedFailover = true;
             failover(true);
@@ -252,7 +243,7 @@ final class History {
     }
 
     private void flipSwitch() {
-        pick(CONFIGS).isOn = !isSwitchedOff && random.nextInt(3) > 0;
+        pick(CONFIGS).isOn = random.nextInt(3) > 0;
         note("switches " + CONFIGS.stream().map(config -> config.isOn).toList());
     }
 
@@ -276,11 +267,6 @@ final class History {
         active().elect();
     }
 
-    /**
-     * Kafka sends the markers of a Prepare record that it has loaded, even if a second failover can still lose it.
-     * Below level 3, it trusts a loaded Ongoing record in the same way. Both are documented limits of Kafka, so here
-     * those records survive.
-     */
     private void load() {
         if (deposed != null) {
             deposed.resign();
@@ -288,12 +274,6 @@ final class History {
         }
         if (active().loads.hasTasks()) {
             note("loads up to " + log.end());
-            if (keepsLoadedPrepares) {
-                log.keepLoaded(PREPARED);
-            }
-            if (metadata.cache.rackRules().level() < 3) {
-                log.keepLoaded(List.of(TransactionState.ONGOING));
-            }
             active().loads.runAll();
         }
     }
@@ -329,8 +309,9 @@ final class History {
     private void settle() {
         load();
         for (boolean isBusy = true; isBusy;) {
+            isBusy = !messages.isEmpty() || !log.waiting.isEmpty() || log.highWatermark < log.end();
+            time.sleep(MARKER_PAUSE_MS);
             markers.forEach(MarkerNetwork::generate);
-            isBusy = !messages.isEmpty() || !log.waiting.isEmpty();
             deliver();
             log.replicate(log.end());
             for (ReplicatedLog.Waiting append : List.copyOf(log.waiting)) {

@@ -24,7 +24,6 @@ import org.mockito.invocation.InvocationOnMock;
 import org.mockito.stubbing.Answer;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -88,19 +87,6 @@ final class ReplicatedLog {
         highWatermark = Math.max(0, highWatermark - highWatermarkLag);
         leader = broker;
         epoch++;
-    }
-
-    /** Kafka acts on the last record of each id that it loads. Those in these states will survive later failovers. */
-    void keepLoaded(List<TransactionState> states) {
-        Map<String, Integer> last = new HashMap<>();
-        for (int offset = 0; offset < end(); offset++) {
-            last.put(entries.get(offset).content.transactionalId(), offset);
-        }
-        for (int offset : last.values()) {
-            if (states.contains(entries.get(offset).content.state())) {
-                safe = Math.max(safe, offset + 1);
-            }
-        }
     }
 
     boolean hasOngoing(TransactionMetadata cached) {

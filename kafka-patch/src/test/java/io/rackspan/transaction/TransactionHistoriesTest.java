@@ -76,12 +76,6 @@ final class TransactionHistoriesTest {
         }
     }
 
-    /** The reason why the other histories keep those records. */
-    @Test
-    void kafkaSplitsTransactionIfSecondFailoverLosesLoadedPrepare() {
-        findFailure(seed -> new History(seed, null).asStockWithLostPrepares(), "has the outcomes", 647);
-    }
-
     private static void findFailure(IntFunction<History> history, String expected, int firstSeed) {
         for (int seed = firstSeed; seed < firstSeed + SEARCHED_SEEDS; seed++) {
             try {

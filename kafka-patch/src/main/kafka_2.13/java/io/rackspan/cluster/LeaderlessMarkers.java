@@ -7,16 +7,14 @@ import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.metadata.MetadataCache;
 
-import io.rackspan.metadata.RackRules;
-
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.function.ToLongFunction;
 
 /**
- * Keeps the transaction markers of partitions that have no leader, from level 1 of rackspan.version on. Kafka takes
- * such a partition for deleted and skips its marker, so the next marker of the producer decides the outcome there.
+ * Keeps the transaction markers of partitions that have no leader. Kafka takes such a partition for deleted and skips
+ * its marker, so the next marker of the producer decides the outcome there.
  */
 public final class LeaderlessMarkers {
 
@@ -34,9 +32,14 @@ public final class LeaderlessMarkers {
     /** The leader of a partition, {@link Node#noNode} if the marker must wait for one, or empty if it is skipped. */
     public Optional<Node> destination(long producerId, TopicPartition partition, ListenerName listener) {
         Optional<Node> leader = metadata.getPartitionLeaderEndpoint(partition.topic(), partition.partition(), listener);
-        if (leader.isPresent() || RackRules.isOff(metadata.rackRules()) || !metadata.contains(partition)) {
+        if (leader.isPresent() || !metadata.contains(partition)) {
             return leader;
         }
+        return later(producerId);
+    }
+
+    /** The destination of a marker that has to wait, and is looked at again after a pause. */
+    public Optional<Node> later(long producerId) {
         pauses.pause(producerId);
         return Optional.of(Node.noNode());
     }

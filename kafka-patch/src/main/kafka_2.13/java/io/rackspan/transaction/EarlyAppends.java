@@ -30,6 +30,9 @@ import scala.Option;
  * partitions. Every future coordinator therefore sends a marker to each partition that has data. If a failover loses a
  * Complete record, the next coordinator repeats the markers. They cannot end the next transaction, because that has no
  * data until its Ongoing record is replicated.
+ *
+ * <p>A new coordinator also holds records that are not replicated, because it loads its whole log. At every level, it
+ * confirms their partitions and sends their markers only once they are.
  */
 public class EarlyAppends {
 
@@ -47,10 +50,12 @@ public class EarlyAppends {
      * The last Ongoing record of each transaction that was applied without waiting for its replication. Weak keys are
      * compared by identity, so an entry stays for a request that still holds the transaction of an unloaded partition.
      */
-    private final Map<TransactionMetadata, Position> applied =
-        Caffeine.newBuilder().weakKeys().executor(Runnable::run).<TransactionMetadata, Position>build().asMap();
+    private final Map<TransactionMetadata, Position> applied = weakMap();
 
-    /** The end of each partition of the log at its last loading, if that found a transaction with an outcome. */
+    /** The loaded Prepare records whose markers have not been released. */
+    private final Map<TransactionMetadata, Position> prepared = weakMap();
+
+    /** The last Prepare record of each partition of the log that was loaded above the high watermark. */
     private final Map<TopicPartition, Position> loadedOutcomes = new ConcurrentHashMap<>();
 
     private final Map<String, Object> locks =
@@ -90,19 +95,17 @@ public class EarlyAppends {
     }
 
     /**
-     * A new coordinator reads up to its log end, so it can load an Ongoing record that is not replicated. A second
-     * failover could lose that record together with the Complete record before it. Likewise, a client must not be told
-     * that its transaction is complete while the loaded outcome can still be lost.
+     * Notes a record that a new coordinator has read above the high watermark, so a second failover can lose it. The
+     * next coordinator would then miss an added partition, or abort a transaction that has commit markers.
      */
-    public void loaded(TopicPartition log, int coordinatorEpoch, TransactionMetadata transaction) {
-        if (!pipelining.appliesToCluster()) {
-            return;
-        }
+    public void loadedAhead(TopicPartition log, int coordinatorEpoch, TransactionMetadata transaction, long end) {
+        Position position = new Position(log, coordinatorEpoch, end);
         TransactionState state = transaction.state();
         if (state == TransactionState.ONGOING) {
-            applied.put(transaction, logEnd(log, coordinatorEpoch));
+            applied.put(transaction, position);
         } else if (state == TransactionState.PREPARE_COMMIT || state == TransactionState.PREPARE_ABORT) {
-            loadedOutcomes.put(log, logEnd(log, coordinatorEpoch));
+            prepared.put(transaction, position);
+            loadedOutcomes.put(log, position);
         }
     }
 
@@ -111,21 +114,36 @@ public class EarlyAppends {
      * partition is already in the transaction. Needs the transaction's lock.
      */
     public boolean isReplicated(TransactionMetadata transaction) {
-        Position position = applied.get(transaction);
-        if (position == null) {
-            return true;
-        }
-        if (!isBelowHighWatermark(position)) {
-            return false;
-        }
-        applied.remove(transaction);
-        return true;
+        return release(applied, transaction);
+    }
+
+    /** True if the markers must wait, because a future coordinator may not know the transaction's outcome. */
+    public boolean holdsMarkers(TransactionMetadata transaction) {
+        return !release(prepared, transaction);
     }
 
     public void close() {
         metrics.removeMetric(RATE);
     }
 
+    private static Map<TransactionMetadata, Position> weakMap() {
+        return Caffeine.newBuilder().weakKeys().executor(Runnable::run).<TransactionMetadata, Position>build().asMap();
+    }
+
+    /** Forgets the transaction's record if that is replicated, and returns false otherwise. */
+    private boolean release(Map<TransactionMetadata, Position> records, TransactionMetadata transaction) {
+        Position position = records.get(transaction);
+        if (position == null) {
+            return true;
+        }
+        if (!isBelowHighWatermark(position)) {
+            return false;
+        }
+        records.remove(transaction);
+        return true;
+    }
+
+    /** A client must not be told that its transaction is complete while the loaded outcome can still be lost. */
     private boolean areOutcomesReplicated(TopicPartition log, int coordinatorEpoch) {
         Position end = loadedOutcomes.get(log);
         return end == null || end.leaderEpoch != coordinatorEpoch || isBelowHighWatermark(end);
@@ -134,6 +152,9 @@ public class EarlyAppends {
     private boolean isBelowHighWatermark(Position position) {
         Option<Partition> partition = replicas.onlinePartition(position.log);
         Option<UnifiedLog> log = partition.flatMap(Partition::leaderLogIfLocal);
+        if (log == null) { // A mock in Kafka's tests
+            return true;
+        }
         // The epoch is read last, so the high watermark cannot belong to a later one.
         return log.isDefined() && log.get().highWatermark() >= position.offset
             && partition.get().getLeaderEpoch() == position.leaderEpoch;

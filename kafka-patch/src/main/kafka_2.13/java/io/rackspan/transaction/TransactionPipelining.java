@@ -13,12 +13,8 @@ public record TransactionPipelining(AbstractConfig config, MetadataCache metadat
 
     /** An older broker could confirm an addition that it has loaded, or leave combined markers unanswered. */
     boolean isOn() {
-        return appliesToCluster() && metadata.brokerRacks().allKnowPipelining()
+        return RackRules.of(metadata).applies(Rule.TRANSACTION_PIPELINING)
+            && metadata.brokerRacks().allKnowPipelining()
             && config.getBoolean(PipeliningConfigs.TRANSACTION_PIPELINING_ENABLE);
-    }
-
-    /** True if any broker may pipeline transactions, whatever this broker's own setting is. */
-    boolean appliesToCluster() {
-        return RackRules.of(metadata).applies(Rule.TRANSACTION_PIPELINING);
     }
 }
