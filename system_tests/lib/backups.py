@@ -42,12 +42,6 @@ def restore_snapshot(node: KafkaNode, name: str) -> None:
     _run(node, f"{overwrite}\n{mark}", name)
 
 
-def set_compacted_aside(node: KafkaNode, bootstrap: str) -> None:
-    """Prepares a restored broker for its start in a running cluster."""
-    (move,) = _commands("Restore one node")
-    _run(node, exports({"BROKERS": bootstrap}) + move)
-
-
 def newest(nodes: Iterable[KafkaNode]) -> KafkaNode:
     """Returns the node with the newest metadata log."""
     inspect, _ = _commands(_NEWEST)

@@ -23,19 +23,18 @@ class CompactedBackup(RackTest):
     """The topic users is compacted as often as possible, and keeps its tombstones for one compaction."""
 
     def test_the_backup_of_a_broker_is_older_than_the_retention_of_tombstones(self) -> None:
-        """The leader no longer has the tombstone. Another compacted topic has only the restored replica."""
+        """The leader no longer has the tombstone, so the replica starts over. Another topic has only that replica."""
         with self.racks(self.spec("a:1,b:1", settings=_SETTINGS), _ALLOWED, shared=False) as kafka:
             self.topics(kafka).create("users", [[1, 2]], **_COMPACTED)
             self.topics(kafka).create("single", [[2]], **_COMPACTED)
             kept = {topic: values.write(kafka, topic, "kept", 1, key="kept") for topic in ("users", "single")}
             values.write(kafka, "users", "deleted", 1, key=_KEY)
             backups.back_up(kafka.node("b1"), "backup")
-            kafka.kafka.stop("b1")
             _write_tombstone(kafka)
             _compact_tombstone_away(kafka)
 
+            kafka.kafka.stop("b1")
             backups.restore(kafka.node("b1"), "backup")
-            backups.set_compacted_aside(kafka.node("b1"), kafka.node("a1").node.endpoint)
             kafka.kafka.start("b1")
             wait_in_sync(kafka)
             kafka.kafka.stop("a1")
