@@ -79,7 +79,8 @@ def apply_edits(patches: Sequence[Path], published: PublishedTests, tree: Path) 
                 paths.append(path)
                 if path not in before:
                     before[path] = _lay_out(found, published, tree)
-        for path in paths:  # one at a time, so that a rejected file does not hide the others
+        # One at a time, so that a rejected file does not hide the others. A copy precedes the change of its source.
+        for path in sorted(paths, key=lambda name: (tree / name).exists()):
             if (error := patch.apply(tree, path)) and before[path].source.module:
                 edits.errors[path] = f"{patch.name} does not apply: {error}"
             elif error:

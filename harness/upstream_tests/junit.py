@@ -24,7 +24,7 @@ from harness.distribution.jdk import runtime_version
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 USED_FOLDER = "rackspan.used"  # a system property: where the JVM makes an entry for each feature that it has used
 _OPTIONS = (
-    *("-Xmx2g", "-Xss4m", "-XX:+UseSerialGC"),
+    *("-ea", "-Xmx2g", "-Xss4m", "-XX:+UseSerialGC"),
     "--add-opens=java.security.jgss/sun.security.krb5=ALL-UNNAMED",  # MiniKdc lets it read its file again
 )
 # Of classes that share a JVM each runs for seconds, most of which compiling would take. One alone may be long.
@@ -89,6 +89,9 @@ class JvmRun:
         command += ["-cp", os.pathsep.join(map(str, path)), "org.junit.platform.console.ConsoleLauncher", "execute"]
         command += ["--details=testfeed", "--disable-banner", f"--reports-dir={folder / 'reports'}"]
         command += [f"--select-class={name}" for name in classes]
+        # Selecting a class leaves out its static nested classes, which Gradle runs.
+        command += [f"--select-package={package}" for package in {name.rpartition(".")[0] for name in classes}]
+        command += [f"--include-classname=\\Q{name}\\E\\$.*" for name in classes]
         command += [f"--include-methodname=.*#\\Q{name}\\E" for name in sorted(methods)]
         with (folder / "log").open("w") as log:
             self._process = subprocess.Popen(

@@ -122,8 +122,11 @@ class PublishedTests:
         return found
 
     def has_tests(self, name: str) -> bool:
-        """True if the class declares or inherits tests."""
-        return any(_TEST_ANNOTATION.fullmatch(text) for c in self.lineage(name).values() for text in c.texts)
+        """True if the class or a class inside it declares or inherits tests."""
+        readers = self.lineage(name).values()
+        if any(_TEST_ANNOTATION.fullmatch(text) for reader in readers for text in reader.texts):
+            return True
+        return any(self.has_tests(text) for reader in readers for text in reader.texts if text.startswith(f"{name}$"))
 
     def is_runnable(self, name: str) -> bool:
         """True for a concrete top-level class with tests."""

@@ -9,9 +9,10 @@ import shutil
 from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import replace
+from itertools import groupby
 from pathlib import Path
 
-from kpatch import diffs, layout, libraries, paths
+from kpatch import diffs, layout, libraries, paths, versions
 from kpatch.errors import KpatchError
 from kpatch.git import git
 from kpatch.layout import Outside
@@ -51,11 +52,12 @@ def patch_files(folder: Path) -> tuple[Path, ...]:
     found = sorted(file for pattern in ("*.patch", "*.diff") for file in folder.glob(pattern))
     if unreadable := [file.name for file in found if not file.is_file() or not os.access(file, os.R_OK)]:
         raise KpatchError(f"cannot read {', '.join(unreadable)}", "it is not a readable file", "Correct or remove it")
-    series = folder / "series"
+    letters = [file for file in found if diffs.is_cover_letter(file.read_bytes())]
+    found, series = [file for file in found if file not in letters], folder / "series"
     if not series.is_file():
         return tuple(found)
     lines = (line.partition("#")[0].strip() for line in series.read_text("utf-8-sig", "replace").splitlines())
-    listed = [folder / line for line in lines if line]
+    listed = [folder / line for line in lines if line and folder / line not in letters]
     if sorted(listed) != found:
         raise KpatchError(
             f"{series} does not match the folder",
@@ -89,12 +91,13 @@ def apply(tree: Path, up: Upstream, progress: Callable[[str], None]) -> dict[Pat
     """
     assert up.custom
     changed, has_effect = {}, bool(up.custom.libraries)
+    updates: dict[str, versions.Update] = {}
     for file in up.custom.patches:
-        inside, outside = _sorted_changes(file, up)
+        inside, outside = _sorted_changes(file, up, updates)
         _require_buildable(file, outside, up.custom)
         try:
-            for change in inside:
-                _apply_change(tree, change)
+            for _, commit in groupby(inside, key=lambda change: change.commit):
+                _apply_commit(tree, list(commit))
         except KpatchError as e:
             base = " with Rackspan's patches (`rackspan patch apply`)" if up.custom.on == "rackspan" else ""
             todo = f"Make the patch with context lines, against {up.name} {up.version}{base}"
@@ -106,6 +109,7 @@ def apply(tree: Path, up: Upstream, progress: Callable[[str], None]) -> dict[Pat
             progress(f"note: {file.name}: test files are not part of the archive: {_base_names(tests)}")
         if unused := outside[Outside.UNUSED] + outside[Outside.BUILD]:
             progress(f"note: {file.name}: not applied, because the archive does not use them: {', '.join(unused)}")
+    versions.require_shipped(updates, up)
     if not has_effect:
         raise KpatchError(
             f"{', '.join(file.name for file in changed)} cannot be built into a broker",
@@ -119,8 +123,10 @@ def _base_names(names: list[str]) -> str:
     return ", ".join(name.rpartition("/")[2] for name in names)
 
 
-def _sorted_changes(file: Path, up: Upstream) -> tuple[list[diffs.FileChange], dict[Outside, list[str]]]:
-    """The changes of the work tree with its paths, and the names of the other files."""
+def _sorted_changes(
+    file: Path, up: Upstream, updates: dict[str, versions.Update]
+) -> tuple[list[diffs.FileChange], dict[Outside, list[str]]]:
+    """The changes of the work tree with its paths, and the names of the other files. Adds to `updates`."""
     try:
         changes = diffs.parse(file.read_bytes())
     except KpatchError as e:
@@ -133,9 +139,11 @@ def _sorted_changes(file: Path, up: Upstream) -> tuple[list[diffs.FileChange], d
             todo = "Make the patch with git's option --no-renames"
             raise KpatchError(f"{file.name} does not apply", f"{change.new} comes from {change.old}", todo)
         if isinstance(old, str) and isinstance(new, Outside) and not change.is_copy:
-            inside.append(diffs.FileChange(old, None))
+            inside.append(diffs.FileChange(old, None, commit=change.commit))
         if isinstance(kind := new or old, Outside):
             outside[kind].append(change.name)
+            if kind == Outside.BUILD:
+                versions.collect(file.name, change, updates)
         elif not isinstance(old, Outside) and not isinstance(new, Outside):
             inside.append(replace(change, old=old, new=new))
     return inside, outside
@@ -158,15 +166,30 @@ def _require_buildable(file: Path, outside: dict[Outside, list[str]], custom: Cu
         )
 
 
-def _apply_change(tree: Path, change: diffs.FileChange) -> None:
+def _apply_commit(tree: Path, changes: list[diffs.FileChange]) -> None:
+    """As in git, a copied or renamed file starts from its source as that was before the commit."""
+    moved = [(change.old, change.is_copy) for change in changes if change.old and change.old != change.name]
+    sources = {name: _content(tree, name) for name, _ in moved}
+    for name in {name for name, is_copy in moved if not is_copy}:
+        (tree / name).unlink()
+    for change in changes:
+        is_moved = change.old != change.name
+        _apply_change(tree, change, sources.get(change.old or "", b"") if is_moved else _content(tree, change.name))
+
+
+def _content(tree: Path, name: str) -> bytes:
+    if not (tree / name).is_file():
+        raise KpatchError("a file is missing", f"{name} does not exist", "")
+    return (tree / name).read_bytes()
+
+
+def _apply_change(tree: Path, change: diffs.FileChange, before: bytes) -> None:
     """Raises KpatchError if the change does not fit, or if the place of a hunk is a guess."""
-    if change.old and not (tree / change.old).is_file():
-        raise KpatchError("a file is missing", f"{change.old} does not exist", "")
     if change.new and change.new != change.old:
         if (tree / change.new).exists():
             raise KpatchError("a file exists", f"{change.new} already exists", "")
         (tree / change.new).parent.mkdir(parents=True, exist_ok=True)
-        (tree / change.new).write_bytes((tree / change.old).read_bytes() if change.old else b"")
+        (tree / change.new).write_bytes(before)
     file = tree / change.name
     hunks = [_normalized(hunk) for hunk in change.hunks] if change.name.endswith(SOURCE_SUFFIXES) else change.hunks
     options = ["--whitespace=nowarn"]
@@ -184,8 +207,8 @@ def _apply_change(tree: Path, change: diffs.FileChange) -> None:
     elif hunks:
         lines = [b"--- a/%s\t" % name, b"+++ b/%s\t" % name, *(x for h in hunks for x in (h.header, *h.lines))]
         git(tree, "apply", *options, stdin=b"".join(line + b"\n" for line in lines))
-    if change.old and change.old != change.new and not change.is_copy:
-        (tree / change.old).unlink(missing_ok=True)
+    if not change.new:
+        file.unlink(missing_ok=True)
 
 
 def _normalized(hunk: diffs.Hunk) -> diffs.Hunk:

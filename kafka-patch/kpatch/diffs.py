@@ -12,8 +12,10 @@ from kpatch.errors import KpatchError
 
 _HUNK = re.compile(rb"@@ -(\d+)(?:,(\d+))? \+\d+(?:,(\d+))? @@")
 _GIT_HEADER = re.compile(rb"(old mode|new mode|deleted file|new file|copy|rename|similarity|dissimilarity|index) ")
-_NO_FILE = re.compile(rb"/dev/null|[^\t]*\t(1970-01-01|1969-12-31) .*")
+_NO_FILE = re.compile(rb"/dev/null(\t.*)?|[^\t]*\t(1970-01-01|1969-12-31) .*")
 _UNREADABLE = re.compile(rb"Only in \S+: \S+$|Binary files \S+ and \S+ differ$|diff --(cc|combined) |\*{15}$")
+_COMMIT = re.compile(rb"(From|commit) [0-9a-f]{7,}\b|Subject: |---$")
+_COVER_LETTER = re.compile(rb"(?m)^Subject: \[[^]]*\b0+/\d+\]")
 _REMAKE = "Make the patch again with git format-patch, git diff --binary or diff -ruN"
 
 
@@ -35,6 +37,7 @@ class FileChange:
     is_copy: bool = False
     old_blob: str = ""
     hunks: list[Hunk] = field(default_factory=list)
+    commit: int = 0  # equal for the changes that no message separates
     binary: bytes = b""  # the line `index` and the data of git's binary format
 
     @property
@@ -57,8 +60,14 @@ def parse(patch: bytes) -> list[FileChange]:
     return changes
 
 
+def is_cover_letter(patch: bytes) -> bool:
+    """True for the mail that git writes in front of a series."""
+    return bool(_COVER_LETTER.search(patch)) and b"\n@@ " not in patch and b"\ndiff --git " not in patch
+
+
 def _changes(lines: list[bytes]) -> Iterator[FileChange]:
     """`lines` is reversed, and is consumed from its end."""
+    commit = 0
     while lines:
         if lines[-1].startswith(b"diff --git "):
             change = _git_header(lines)
@@ -69,9 +78,11 @@ def _changes(lines: list[bytes]) -> Iterator[FileChange]:
         else:
             if _UNREADABLE.match(line := lines.pop()) or _HUNK.match(line):
                 raise KpatchError("a part of it cannot be applied", _shown(line), _REMAKE)
+            commit += bool(_COMMIT.match(line))
             continue
         while lines and _HUNK.match(lines[-1]):
             change.hunks.append(_hunk(lines, change))
+        change.commit = commit
         yield change
 
 
@@ -85,6 +96,8 @@ def _git_header(lines: list[bytes]) -> FileChange:
     change, index, is_moved = FileChange(name, name), b"", False
     while lines and _GIT_HEADER.match(lines[-1]):
         kind, detail, rest = (*(line := lines.pop()).split(b" ", 2), b"")[:3]
+        if line.endswith((b" 120000", b" 160000")) and kind not in (b"rename", b"copy"):
+            raise KpatchError("a jar cannot hold it", f"{name} is a symbolic link or a submodule", "Add a file instead")
         if kind in (b"rename", b"copy"):
             setattr(change, "old" if detail == b"from" else "new", _unquoted(rest))
             change.is_copy, is_moved = kind == b"copy", True

@@ -89,6 +89,8 @@ def _jar(
     found = _sha256(jar)
     component = _component(artifact, found, named)
     component.properties = [Property(name=JAR, value=jar.name)]
+    relocated = (item for m in up.modules if m.artifact == artifact.name for item in m.shaded_libraries.items())
+    component.components = [_relocated(coordinates, licence) for coordinates, licence in relocated]
     if found.content == artifact.sha256:
         return component
     before = _component(artifact, HashType(alg=HashAlgorithm.SHA_256, content=artifact.sha256), named, "official:")
@@ -104,6 +106,14 @@ def _jar(
         notes=f"changed in {build} {up.package_version}: {', '.join(changed) or 'follows from changes in other jars'}",
     )
     return component
+
+
+def _relocated(coordinates: str, licence: str) -> Component:
+    """A library whose classes are inside another jar, so it has no checksum of its own."""
+    group, name, version = coordinates.split(":")
+    purl = PackageURL("maven", group, name, version)
+    licences = [DisjunctiveLicense(id=licence)]
+    return Component(bom_ref=f"shaded:{purl}", group=group, name=name, version=version, licenses=licences, purl=purl)
 
 
 def _component(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import tomllib
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -33,6 +33,7 @@ class Module:
     folder: str = ""
     shaded: tuple[str, ...] = ()
     schemas: Schemas | None = None
+    shaded_libraries: dict[str, str] = field(default_factory=dict, compare=False)  # coordinates -> licence
 
     @property
     def own(self) -> Path:
@@ -122,7 +123,8 @@ def _module(raw: dict[str, Any]) -> Module:
         generators = (tuple(options.get(key, ())) for key in ("messages", "types"))
         schemas = Schemas(options["folder"], options["package"], *generators)
     skip, scalac, shaded = (tuple(raw.get(key, ())) for key in ("skip", "scalac", "shaded"))
-    return Module(raw["artifact"], raw["release"], frozenset(skip), scalac, raw["folder"], shaded, schemas)
+    relocated = raw.get("shaded_libraries", {})
+    return Module(raw["artifact"], raw["release"], frozenset(skip), scalac, raw["folder"], shaded, schemas, relocated)
 
 
 @dataclass(frozen=True)

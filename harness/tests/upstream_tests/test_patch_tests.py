@@ -156,3 +156,23 @@ def test_the_version_of_the_patch_replaces_the_published_test(home: Path, tmp_pa
     row = next(row for row in json.loads(ran.stdout)["classes"] if row["class"] == f"{COMMON}.UuidTest")
     assert row["patched"]["passed"] == row["stock"]["passed"] - 1
     assert listed.returncode == 0 and json.loads(listed.stdout)["classes"][0]["both"], listed.stderr
+
+
+def test_assertions_and_nested_classes_run_as_in_kafkas_build(tmp_path):
+    fails = "@Test void fails() { Assertions.fail(); }"
+    bodies = {
+        "AssertTest": "@Test void fails() { assert false; }",
+        "InnerTest": f"@Nested class In {{ {fails} }}",
+        "StaticTest": f"@Test void passes() {{ }} static class In {{ {fails} }}",
+        "Holder": f"static class In {{ static class Deep {{ {fails} }} }}",
+    }
+    head = f"package {COMMON};\nimport org.junit.jupiter.api.*;\n"
+    patch = "".join(
+        diff(f"{TESTS}/{name}.java", None, f"{head}class {name} {{ {body} }}\n") for name, body in bodies.items()
+    )
+
+    result = run_patch_tests(custom_build(tmp_path, [patch]), tmp_path, Progress())
+
+    names = ("AssertTest", "InnerTest.In", "StaticTest.In", "Holder.In$Deep")
+    assert result.failed.keys() == {f"{COMMON}.{name}.fails()" for name in names}
+    assert (result.passed, result.left_out) == (1, {})

@@ -232,3 +232,17 @@ def test_a_hunk_lands_in_its_method_or_is_rejected(build, tree, context, error, 
     else:
         custom.apply(tree, up, print)
         assert file.read_text() == shift + after
+
+
+@pytest.mark.parametrize("header", ["", "diff --git a/{0} b/{0}\nnew file mode 100644\n"])
+@pytest.mark.parametrize("remark", ["\t(date 1700000000000)", "\t2027-01-01 10:00:00.000000000 +0100"])
+def test_text_may_follow_the_name_of_no_file(build, tree, header, remark):
+    path = A.replace("A.java", "New.java")
+    text = f"{header.format(path)}--- /dev/null{remark}\n+++ b/{path}{remark}\n@@ -0,0 +1 @@\n+new\n"
+    custom.apply(tree, build({"a.patch": text}), print)
+    assert (tree / "kafka-clients/p/New.java").read_text() == "new\n"
+
+
+def test_a_symbolic_link_is_not_taken_for_its_text(build, tree):
+    with pytest.raises(KpatchError, match="symbolic link"):
+        custom.apply(tree, build({"a.patch": addition(A.replace("A.", "L.")).replace("100644", "120000")}), print)

@@ -132,3 +132,13 @@ def test_a_jar_of_unknown_origin_is_refused(tmp_path: Path) -> None:
     with pytest.raises(KpatchError, match=r"strange\.jar"):
         sbom.write(UP, tmp_path / NAME, debian.release(UP).time)
     assert [p.name for p in tmp_path.iterdir()] == [NAME]
+
+
+def test_relocated_libraries_are_parts_of_their_jar(read):
+    parts = {c["name"]: {part["purl"] for part in c["components"]} for c in read["components"] if "components" in c}
+    assert parts == {
+        "kafka-clients": {
+            "pkg:maven/io.opentelemetry.proto/opentelemetry-proto@1.3.2-alpha",
+            "pkg:maven/com.google.protobuf/protobuf-java@3.25.5",
+        }
+    }
