@@ -74,7 +74,7 @@ final class KafkaQueries implements Roller.Kafka, RemovalCheck.Kafka {
     }
 
     private String[] command(int nodeId) {
-        return Stream.concat(Stream.of("ok-to-stop", Integer.toString(nodeId)), options.stream())
+        return Stream.concat(Stream.of("ok-to-stop", Integer.toString(nodeId), "--restart"), options.stream())
             .toArray(String[]::new);
     }
 }
