@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from spark_analysis.report import words
-from spark_analysis.report.markdown_table import table
+from spark_analysis.report.markdown_table import heading, items, paragraph, table
 from spark_analysis.report.scorecard import table as scorecard_table
 
 _GOAL = ("", "ratio", "theory", "goal", "floor", "measured", "95 % interval", "noise")
@@ -18,16 +18,16 @@ def summary(document: dict[str, Any]) -> str:
     verdict = document["verdict"]
     first = [question["answer"] for question in document.get("questions", [])]
     first += [f"{verdict['mark']} {verdict['text']}", *document["headline"]]
-    parts = ["\n".join(f"- **{sentence}**" for sentence in first)]
+    parts = [items(first, bold=True)]
     parts += [_build(document["build"])] if "build" in document else []
-    parts += ["\n".join(f"- {line}" for line in document["promises"]), _modes(document["modes"])]
+    parts += [items(document["promises"]), _modes(document["modes"])]
     parts += [_skipped(document["skipped"])]
     for trials in document["trials"]:
-        parts += [f"## {words.trials(trials)}", "\n".join(f"- {line}" for line in trials["findings"])]
+        parts += [heading(words.trials(trials)), items(trials["findings"])]
         parts += [_trials(trials["goals"])]
     for run in document["runs"]:
-        lines = [*run["findings"], *(f"**{warning}**" for warning in run["warnings"])]
-        parts += [f"## {run['run_id']}", "\n".join(f"- {line}" for line in lines)]
+        lines = [items(run["findings"]), items(run["warnings"], bold=True)]
+        parts += [heading(run["run_id"]), "\n".join(filter(None, lines))]
         if run["bench"]:
             data = run["bench"]
             parts += [_goals(data), _steps(data["knee"]) if data.get("knee") else _latency(data), _ratios(data)]
@@ -44,7 +44,7 @@ def _build(judged: dict[str, Any]) -> str:
         [row["name"], *row["values"], words.number(row["estimate"]), words.span(row), words.noise(row), row["result"]]
         for row in judged["measures"]
     ]
-    parts = [table(["check", "result"], checks), table(head, speed) if speed else "", judged["method"]]
+    parts = [table(["check", "result"], checks), table(head, speed) if speed else "", paragraph(judged["method"])]
     return "\n\n".join(filter(None, parts))
 
 
@@ -71,11 +71,11 @@ def _provenance(run: dict[str, Any]) -> str:
     ]
     facts += [f"{len(set(run['patches']))} patches"] if run["patches"] else []
     facts += [text.format(host[name]) for name, text in _MACHINE.items() if name in host]
-    return ", ".join([*facts, *([f"backend {backend}"] if backend else [])]) + "."
+    return paragraph(", ".join([*facts, *([f"backend {backend}"] if backend else [])]) + ".")
 
 
 def _skipped(skipped: Sequence[dict[str, Any]]) -> str:
-    return "\n".join(f"- Skipped: {e['what']}. Observed: {e['observed']}. To do: {e['do']}." for e in skipped)
+    return items(f"Skipped: {e['what']}. Observed: {e['observed']}. To do: {e['do']}." for e in skipped)
 
 
 def _ratios(data: dict[str, Any]) -> str:

@@ -66,6 +66,9 @@ def read(name: str, text: str) -> Summary:
             f"Sends failed in {len(errors)} of {len(rates)} intervals, at up to {number(max(errors))} records/s. "
             "Failed records are not part of the latencies."
         )
+    for key, what in (("publishFailed", "send"), ("consumeFailed", "read")):  # counts in Redpanda's fork
+        if failed := sum(_series(name, result, key)):
+            run.warnings.append(f"{failed:,.0f} {what}(s) failed. Failed records are not part of the latencies.")
     if backlog := _series(name, result, "backlog"):
         run.details["consumer backlog at the end, records"] = number(max(0, backlog[-1]))
     if (delay_us := _value(name, _DELAY, result.get(_DELAY))) is not None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -190,17 +189,9 @@ def _bars(setups: Sequence[dict[str, Any]]) -> dict[str, list[dict[str, Any]]]:
     return bars
 
 
-def _escaped(text: str) -> str:
-    """Markdown that shows the text as it is. `markdown_table` escapes the bars in cells."""
-    return re.sub(r"([\\`*_\[\]<>&~$#])", r"\\\1", text)
-
-
 def _markdown(document: dict[str, Any], tables: Sequence[Table]) -> str:
-    def listed(lines: Sequence[str]) -> str:
-        return "\n".join(f"- {_escaped(line)}" for line in lines)
-
-    parts = [listed([*document["headline"], *document["grouping"], *document["warnings"]])]
+    parts = [markdown_table.items([*document["headline"], *document["grouping"], *document["warnings"]])]
     for table in tables:
-        rows = [list(map(_escaped, row)) for row in table.rows]
-        parts += [f"## {table.title}", markdown_table.table(list(map(_escaped, table.head)), rows)]
-    return "\n\n".join([*parts, "## What these summaries cannot show", listed(document["cannot_show"])]) + "\n"
+        parts += [markdown_table.heading(table.title), markdown_table.table(table.head, table.rows)]
+    parts += ["## What these summaries cannot show", markdown_table.items(document["cannot_show"])]
+    return "\n\n".join(parts) + "\n"

@@ -40,8 +40,11 @@ _METRICS = {
     "record-queue-time-avg": "average time in the send buffer, ms",
     "request-latency-avg": "average request latency, ms",
 }
-# The first line of the stack trace that the tool prints for each failed record.
-_EXCEPTION = re.compile(r"org\.apache\.kafka\.[a-z.]+\.(\w+Exception)\b")
+# The first line of the stack trace that the tool prints for each failed record, behind any time stamp or name of
+# a container. A sentence or "Caused by:" in front of it belongs to something else.
+_EXCEPTION = re.compile(
+    r"(?:\S*[\d\]|]\S* |\S+ \| |std(?:out|err) [FP] ){0,6}org\.apache\.kafka\.[a-z.]+\.(\w+Exception)\b"
+)
 _DO = f"let {PERF_TEST} finish, and save all of its output unchanged"
 
 

@@ -104,7 +104,7 @@ def test_text_from_a_file_stays_text(tmp_path: Path) -> None:
     assert cli.main(["report", str(RESULT), str(file), "--out", str(tmp_path)]) == OK
     page, markdown = ((tmp_path / name).read_text() for name in ("report.html", "report.md"))
     assert "<script" not in page and "<b>" not in page and "&lt;script&gt;alert(1)" in page and "{{7*7}}" in page
-    assert r"\<script\>alert(1)" in markdown and r"| a\|b \# \[c\](d) |" in markdown
+    assert r"\<script>alert(1)" in markdown and r"| a\|b \# \[c](d) |" in markdown
 
 
 @pytest.mark.parametrize(
@@ -174,3 +174,25 @@ def test_a_folder_is_read_and_its_repeats_are_grouped(tmp_path: Path, names: str
     assert [len(setup["runs"]) for setup in document["setups"]] == sizes and len(document["ratios"]) == len(sizes) - 1
     assert "notes.md" in document["warnings"][-1]
     assert sizes[0] != 3 or "| 4 (1 to 9) |" in (tmp_path / "out/report.md").read_text()
+
+
+@pytest.mark.parametrize("prefix", ["", "2026-03-04T10:15:42.1234567Z ", "[10:15:42] ", "producer-1  | "])
+def test_failed_sends_are_counted_behind_any_prefix(tmp_path, prefix):
+    failure = "org.apache.kafka.common.errors.TimeoutException: Expiring 16 record(s)"
+    cause = "Caused by: org.apache.kafka.common.errors.NetworkException: Disconnected"
+    lines = [failure, failure, cause, *PLAIN.read_text().splitlines()]
+    (run,) = read(tmp_path, "".join(f"{prefix}{line}\n" for line in lines))
+    assert "errors (2 TimeoutException)" in run.warnings[0]
+
+
+def test_an_error_that_the_client_logs_and_retries_is_no_failed_send(tmp_path):
+    retried = (
+        "[10:15:42,001] WARN Going to retry due to org.apache.kafka.common.errors.NetworkException: Disconnected\n"
+    )
+    assert read(tmp_path, retried + PLAIN.read_text())[0].warnings == []
+
+
+@pytest.mark.parametrize(("field", "words"), [("publishFailed", "500 send(s)"), ("consumeFailed", "500 read(s)")])
+def test_failures_in_redpandas_fork_of_openmessaging_are_named(tmp_path, field, words):
+    (run,) = read(tmp_path, changed(**{field: [0, 200, 300]}))
+    assert any(f"{words} failed" in warning for warning in run.warnings)
