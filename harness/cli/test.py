@@ -34,7 +34,7 @@ from harness.common.installation import is_installed
 from harness.common.paths import output_root, project_root
 from harness.distribution.build import archive_spark_classes, build, fetch_object_store, gradle
 from harness.ducktape_support.options import Options
-from harness.ducktape_support.session import failures, read_report
+from harness.ducktape_support.session import failures, left_out, read_report
 from harness.ducktape_support.suites import CLIENT_TESTS, chosen_tests, include
 from harness.test_runner import stage_list, stage_selection, test_stages, test_times
 from harness.test_runner.changed_files import changed_files
@@ -286,10 +286,10 @@ def results_folder() -> Path:
 
 
 def report_failures(folder: Path) -> None:
-    """Prints the system tests below a results folder that failed, and each test that passed at the second attempt."""
+    """Prints the system tests below a results folder that failed or were left out, and each flaky test."""
     for report in sorted(folder.glob("**/system/*/*/report.json")):
         if "latest" not in report.parts:
-            for line in failures(read_report(report)):
+            for line in (*failures(read_report(report)), *left_out(report.parent)):
                 err.print(line, markup=False)
     for log in sorted(folder.glob("logs/*.log")):
         for name in flaky(log):

@@ -26,6 +26,7 @@ from ducktape.tests.scheduler import TestScheduler
 from harness.common.paths import project_root
 from harness.common.retry_policy import TIMEOUTS, is_retryable
 from harness.ducktape_support.caller import own_python_path
+from harness.ducktape_support.options import GLOBALS_FILE, LEFT_OUT
 from harness.ducktape_support.reuse import is_last
 from harness.ducktape_support.set_up import raised_in_set_up
 from harness.ducktape_support.strict_loader import StrictLoader
@@ -92,15 +93,31 @@ class FailedSymbols(ducktape.FailedTestSymbolReporter):  # type: ignore[misc]  #
         return f"{result.file_name}::{result.cls_name}.{result.function_name}{cell}"
 
 
+class PrivateGlobals(ducktape.SessionContext):  # type: ignore[misc]  # ducktape has no types
+    """Takes the globals from the session's file. They can hold secrets, which ducktape would log and report."""
+
+    def __init__(self, **arguments: Any) -> None:
+        super().__init__(**arguments | {"globals": ducktape.get_user_defined_globals(os.environ[GLOBALS_FILE])})
+
+    def to_json(self) -> dict[str, Any]:
+        return {name: value for name, value in vars(self).items() if name != "_globals"}
+
+
 def main() -> None:
     """Runs ducktape in the caller's folder, and writes only below the results folder."""
     runner.TestScheduler = BySpec
     runner_client.RunnerClient = SelectiveRetries
     ducktape.TestLoader = StrictLoader
     ducktape.FailedTestSymbolReporter = FailedSymbols
+    ducktape.SessionContext = PrivateGlobals
     as_json = TestResult.to_json
     TestResult.to_json = lambda result: as_json(result) | {"file": result.file_name}
-    metadata = Path(ducktape.parse_args(sys.argv[1:])["results_root"], ".ducktape")
+    arguments = ducktape.parse_args(sys.argv[1:])
+    configured = ducktape.parse_args(["."])
+    for name, usual in {"subsets": 1, "sample": None, "exclude": None, "exit_first": False}.items():
+        if (configured[name] or usual) != usual:
+            print(f"{LEFT_OUT}tests that --{name.replace('_', '-')} in .ducktape/config passes over", flush=True)
+    metadata = Path(arguments["results_root"], ".ducktape")
     ConsoleDefaults.METADATA_DIR, ConsoleDefaults.SESSION_ID_FILE = str(metadata), str(metadata / "session_id")
     # This program had to be found first. The programs that tests start find the caller's packages first.
     os.environ["PYTHONPATH"] = os.pathsep.join([*own_python_path(), str(project_root())])

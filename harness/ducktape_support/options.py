@@ -14,6 +14,9 @@ from harness.common import seeds
 from harness.common.errors import usage_error
 from harness.common.progress import Progress
 
+GLOBALS_FILE = "RACKSPAN_GLOBALS_FILE"  # environment variable of ducktape
+LEFT_OUT = "left out: "  # starts a line of ducktape's output that names tests which do not run
+
 
 @dataclass(frozen=True)
 class Options:

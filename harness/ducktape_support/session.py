@@ -12,6 +12,7 @@ import re
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -29,7 +30,7 @@ from harness.common.progress import Progress
 from harness.common.wait import wait_for
 from harness.distribution.locate import UNDER_TEST, anchored, find
 from harness.ducktape_support.caller import command_line, own_python_path
-from harness.ducktape_support.options import Options
+from harness.ducktape_support.options import GLOBALS_FILE, LEFT_OUT, Options
 from harness.ducktape_support.session_load_client import session_load_client
 from harness.ducktape_support.shared_clusters import SharedCluster, session_clusters
 from harness.ducktape_support.stale_clusters import remove_abandoned
@@ -88,7 +89,7 @@ class SessionResult:
         counts = f"{number['PASS'] + number['FLAKY']} passed, {number['FAIL']} failed"
         counts += f", {number['FLAKY']} of them at the second attempt" if number["FLAKY"] else ""
         counts += f", {number['IGNORE']} ignored" if number["IGNORE"] else ""
-        return [*text, f"{counts}; reports in {self.folder}"]
+        return [*text, *left_out(self.folder), f"{counts}; reports in {self.folder}"]
 
 
 def run_suite(
@@ -124,14 +125,17 @@ def run_suite(
         progress.note(f"tests that need networks between racks are skipped: {no_networks}")
     command = [*rights, sys.executable, "-P", "-m", "harness.ducktape_support.ducktape_main", "--cluster", CLUSTER]
     command += ["--results-root", str(folder), f"--subset={subset}", f"--subsets={subsets}"]
-    command += [*replace(options, globals=json.dumps(globals_)).arguments(), f"--deflake={attempts}", *symbols]
+    command += [*replace(options, globals="{}").arguments(), f"--deflake={attempts}", *symbols]
     log = folder / "ducktape.log"
     try:
         with (
             session_load_client(folder / "load-client") as load_client,
             session_clusters(folder / "clusters") as clusters,
+            tempfile.NamedTemporaryFile(buffering=0) as private,  # Other users can read the arguments of a process.
         ):
+            private.write(json.dumps(globals_).encode())
             environment = {**clusters.environment, **load_client, **under_test, NO_NETWORKS: no_networks}
+            environment[GLOBALS_FILE] = private.name
             code = _run(command, log, progress, environment, clusters.pipe)
             failed_clusters = clusters.close()
     finally:
@@ -180,6 +184,13 @@ def read_report(report: Path) -> list[TestOutcome]:
     """Outcomes from ducktape's report.json, in the order in which the tests ran."""
     rows = json.loads(report.read_text(encoding="utf-8"))["results"]
     return [_outcome(row, report.parent) for row in sorted(rows, key=lambda row: float(row["start_time"]))]
+
+
+def left_out(folder: Path) -> list[str]:
+    """The lines that name what a session did not run. `folder` has its report.json."""
+    log = folder.parent / "ducktape.log"
+    lines = log.read_text(encoding="utf-8").splitlines() if log.is_file() else []
+    return [line for line in dict.fromkeys(lines) if line.startswith(LEFT_OUT)]
 
 
 def charge(report: Path, failed: Iterable[SharedCluster]) -> None:

@@ -3,20 +3,29 @@
 from __future__ import annotations
 
 import importlib
+import inspect
 import json
+import re
 from pathlib import Path
 from typing import Any
 
 from ducktape.json_serializable import DucktapeJSONEncoder
 from ducktape.tests.loader import LoaderException, TestLoader
+from ducktape.tests.test import Test
 
 from harness.common.wait import describe
+from harness.ducktape_support.options import LEFT_OUT
 from harness.ducktape_support.own_packages import prefer_own_packages
-from harness.ducktape_support.suites import files_with_tests
+from harness.ducktape_support.suites import files_below, files_with_tests
+
+_TEST_METHOD = re.compile(rb"^[ \t]+def (test\w*|\w*_test)\(self", re.MULTILINE)
 
 
 class StrictLoader(TestLoader):  # type: ignore[misc]  # ducktape has no types
-    """Every test file must be importable, and every path or name that the user gave must select a test."""
+    """Every test file must be importable, and every path or name that the user gave must select a test.
+
+    It prints what ducktape leaves out without a word.
+    """
 
     def _load_test_contexts(self, test_discovery_symbols: Any, base_dir: str | None = None) -> Any:
         if not isinstance(test_discovery_symbols, list):
@@ -39,7 +48,19 @@ class StrictLoader(TestLoader):  # type: ignore[misc]  # ducktape has no types
 
     def _find_test_files(self, path_or_glob: str) -> Any:
         # ducktape would skip each folder without __init__.py.
-        return [str(file) for file in files_with_tests(Path(path_or_glob))]
+        found = files_with_tests(Path(path_or_glob))
+        for file in sorted(set(files_below(Path(path_or_glob))) - set(found)):
+            if file.suffix == ".py" and file.is_file() and _TEST_METHOD.search(file.read_bytes()):
+                print(f"{LEFT_OUT}{file}, because its name is neither test_*.py nor *_test.py", flush=True)
+        return [str(file) for file in found]
+
+    def _expand_module(self, module_and_file: Any) -> Any:
+        module = module_and_file.module
+        for _, cls in inspect.getmembers(module, inspect.isclass):
+            is_extended = cls.__module__ == module.__name__ and issubclass(cls, Test) and cls.__subclasses__()
+            if is_extended and any(map(self._is_test_function, filter(inspect.isfunction, vars(cls).values()))):
+                print(f"{LEFT_OUT}{module.__name__}.{cls.__name__}, because only its subclasses run", flush=True)
+        return super()._expand_module(module_and_file)
 
     def _add_top_level_dirs_to_sys_path(self, test_files: list[str]) -> None:
         super()._add_top_level_dirs_to_sys_path(test_files)

@@ -67,11 +67,16 @@ def files_with_tests(path: Path) -> list[Path]:
     """The test files below a folder or matching a pattern, or the path itself if it is a Python file or a suite."""
     if path.is_file():
         return [path] if path.suffix in (".py", ".yml", ".yaml") else []
+    return [file for file in files_below(path) if _TEST_FILE.fullmatch(file.name)]
+
+
+def files_below(path: Path) -> list[Path]:
+    """The files below a folder or matching a pattern, without those of hidden folders and installed packages."""
     matches = _matches(path)
-    found = [file for file in matches if file.is_file() and _TEST_FILE.fullmatch(file.name)]
+    found = [file for file in matches if file.is_file()]
     for folder, below, names in chain.from_iterable(map(os.walk, matches)):
         below[:] = [name for name in below if not name.startswith(".") and name != "site-packages"]
-        found += [Path(folder, name) for name in names if _TEST_FILE.fullmatch(name)]
+        found += [Path(folder, name) for name in names]
     return sorted(found)
 
 

@@ -130,3 +130,23 @@ def test_the_configuration_of_ducktape_applies_and_a_test_may_be_outside_the_fol
 def test_an_option_that_cannot_apply_is_rejected(arguments, words, home):
     ran = rackspan("test", *arguments, home=home)
     assert ran.returncode == Exit.USAGE and words in ran.stderr, ran.stderr
+
+
+@pytest.mark.variant
+def test_whatever_is_left_out_is_named(work, tmp_path):
+    extended = checking("True") + "\nclass Other(Own):\n    pass\n"
+    files = {"t/a_test.py": extended, "t/b_test.py": checking("True"), "t/c_tests.py": checking("False")}
+    write(files | {"t/helper.py": "def test_data():\n    pass\n", ".ducktape/config": "--subsets 2\n"})
+    result = run_suite(["t"], tmp_path / "results")
+    left_out = [line for line in result.lines() if line.startswith("left out: ")]
+    assert len(result.outcomes) == 1 and len(left_out) == 3
+    assert all(any(word in line for line in left_out) for word in ("a_test.Own", "c_tests.py", "--subsets"))
+
+
+@pytest.mark.variant
+def test_the_content_of_a_file_of_globals_is_in_no_argument_and_no_result(work, tmp_path):
+    condition = "self.test_context.globals['key'] not in open('/proc/self/cmdline').read()"
+    write({"a_test.py": checking(condition), "globals.json": '{"key": "sesame"}'})
+    result = run_suite(["a_test.py"], tmp_path / "results", options=Options(globals="globals.json"))
+    assert [outcome.status for outcome in result.outcomes] == ["PASS"]
+    assert [f for f in (tmp_path / "results").rglob("*") if f.is_file() and b"sesame" in f.read_bytes()] == []
