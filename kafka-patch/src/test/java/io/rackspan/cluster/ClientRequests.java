@@ -50,6 +50,11 @@ final class ClientRequests {
     }
 
     static <T extends AbstractResponse> CompletableFuture<T> send(LeaderFixture broker, AbstractRequest request) {
+        return send(broker, request, mock(GroupCoordinator.class), mock(ShareCoordinator.class));
+    }
+
+    static <T extends AbstractResponse> CompletableFuture<T> send(LeaderFixture broker, AbstractRequest request,
+                                                                  GroupCoordinator groups, ShareCoordinator shares) {
         CompletableFuture<T> response = new CompletableFuture<>();
         RequestChannel channel = mock(RequestChannel.class);
         doAnswer(call -> response.complete(call.getArgument(1))).when(channel).sendResponse(any(), any(), any());
@@ -57,12 +62,13 @@ final class ClientRequests {
         var context = new RequestContext(RequestHeader.parse(bytes), "connection", InetAddress.getLoopbackAddress(),
             KafkaPrincipal.ANONYMOUS, new ListenerName("PLAINTEXT"), SecurityProtocol.PLAINTEXT,
             ClientInformation.EMPTY, false);
-        apis(broker, channel).handle(new RequestChannel.Request(0, context, 0, MemoryPool.NONE, bytes,
+        apis(broker, channel, groups, shares).handle(new RequestChannel.Request(0, context, 0, MemoryPool.NONE, bytes,
             mock(RequestChannelMetrics.class), Option.empty()), RequestLocal.noCaching());
         return response;
     }
 
-    private static KafkaApis apis(LeaderFixture broker, RequestChannel channel) {
+    private static KafkaApis apis(LeaderFixture broker, RequestChannel channel, GroupCoordinator groups,
+                                  ShareCoordinator shares) {
         var sessions = new FetchSessionCache(List.of(new FetchSessionCacheShard(0, 0, Integer.MAX_VALUE, 0)));
         ApiVersionManager versions = mock(ApiVersionManager.class);
         when(versions.isApiEnabled(any(), anyShort())).thenReturn(true);
@@ -78,9 +84,9 @@ final class ClientRequests {
             .setFetchManager(new FetchManager(broker.time, sessions))
             .setMetrics(mock(Metrics.class))
             .setForwardingManager(mock(ForwardingManager.class))
-            .setGroupCoordinator(mock(GroupCoordinator.class))
+            .setGroupCoordinator(groups)
             .setTxnCoordinator(mock(TransactionCoordinator.class))
-            .setShareCoordinator(mock(ShareCoordinator.class))
+            .setShareCoordinator(shares)
             .setAutoTopicCreationManager(mock(AutoTopicCreationManager.class))
             .setSharePartitionManager(mock(SharePartitionManager.class))
             .setClientMetricsManager(mock(ClientMetricsManager.class))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.cluster;
 
+import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.internals.Topic;
@@ -69,12 +70,48 @@ final class StrictCommitsTest {
     }
 
     @Test
-    void onlyCommitsAreRejected() {
+    void everyRecordWithAStrictTopicIsRejected() {
         setIsr(1);
         for (TransactionState state : TransactionState.values()) {
-            TxnTransitMetadata change = change(state, "payments");
-            assertEquals(state == TransactionState.PREPARE_COMMIT, commits.rejectsAppend(LOG, change), state.name());
+            assertTrue(commits.of(LOG, change(state, "payments")).rejectsAppend(), state.name());
+            assertFalse(commits.of(LOG, change(state)).rejectsAppend(), state.name());
         }
+    }
+
+    @Test
+    void logThatRequiresNoRacksStillNeedsThoseOfTheTopic() {
+        onlyPaymentsRequireTwoRacks();
+        setIsr(1, 2);
+        assertFalse(rejectsCommit("payments"));
+        setIsr(1);
+        assertTrue(rejectsCommit("clicks", "payments"));
+        assertFalse(rejectsCommit("clicks"));
+    }
+
+    @Test
+    void logThatIsAssignedToOneRackRejectsStrictCommits() {
+        onlyPaymentsRequireTwoRacks();
+        broker.publish(new PartitionChangeRecord().setTopicId(broker.cache.getTopicId(LOG.topic())).setPartitionId(0)
+            .setReplicas(List.of(1)).setIsr(List.of(1)).setDirectories(List.of(DirectoryId.UNASSIGNED)));
+        assertTrue(rejectsCommit("payments"));
+        assertFalse(rejectsCommit("clicks"));
+    }
+
+    @Test
+    void topicNeedsNoMoreRacksThanItIsAssignedTo() {
+        broker.addTopic("narrow", List.of(1));
+        setIsr(1);
+        assertFalse(rejectsCommit("narrow"));
+    }
+
+    @Test
+    void offsetsOfACommitNeedTheRacksOfItsTopics() {
+        onlyPaymentsRequireTwoRacks();
+        broker.addTopic(Topic.GROUP_METADATA_TOPIC_NAME, List.of(1));
+        assertTrue(rejectsCommit("payments", Topic.GROUP_METADATA_TOPIC_NAME));
+        assertFalse(rejectsCommit("clicks", Topic.GROUP_METADATA_TOPIC_NAME));
+        assertFalse(commits.of(LOG, change(TransactionState.PREPARE_ABORT, "payments", Topic.GROUP_METADATA_TOPIC_NAME))
+            .rejectsAppend());
     }
 
     @Test
@@ -93,7 +130,7 @@ final class StrictCommitsTest {
     }
 
     @Test
-    void commitNeedsNoMoreRacksThanTheLogDeclares() {
+    void ownMinimumOfTheLogLimitsTheRacks() {
         Degrade fromTwo = new Degrade(1, "2", now(), now().plusMillis(DEGRADE_MS), "me", "test");
         set(LOG.topic(), Degrade.NAME, fromTwo.toString());
         setIsr(1, 2);
@@ -106,19 +143,25 @@ final class StrictCommitsTest {
     }
 
     @Test
-    void waitingCommitIsRejectedEvenIfTheDegradeHasEnded() {
-        setIsr(1);
-        broker.time.sleep(2 * DEGRADE_MS);
-        TxnTransitMetadata commit = change(TransactionState.PREPARE_COMMIT, "payments");
-        assertFalse(commits.rejectsAppend(LOG, commit), "the partition's own gate decides");
-        assertTrue(commits.rejectsAcknowledgement(LOG, commit));
+    void formerLeaderLeavesTheAppendToKafkaAndAcknowledgesNoStrictCommit() {
+        StrictCommits.Change commit = commits.of(LOG, change(TransactionState.PREPARE_COMMIT, "payments"));
+        broker.publish(new PartitionChangeRecord().setTopicId(broker.cache.getTopicId(LOG.topic())).setPartitionId(0)
+            .setLeader(-1));
+        assertFalse(commit.rejectsAppend());
+        assertTrue(commit.rejectsAcknowledgement());
+    }
+
+    private void onlyPaymentsRequireTwoRacks() {
+        broker.publish(LeaderFixture.config(ConfigResource.Type.BROKER, "", MIN_RACKS, null));
+        set(LOG.topic(), Degrade.NAME, null);
+        set(LOG.topic(), MIN_RACKS, null);
+        set("payments", MIN_RACKS, "2");
     }
 
     private boolean rejectsCommit(String... topics) {
-        TxnTransitMetadata commit = change(TransactionState.PREPARE_COMMIT, topics);
-        boolean rejects = commits.rejectsAppend(LOG, commit);
-        assertEquals(rejects, commits.rejectsAcknowledgement(LOG, commit));
-        return rejects;
+        StrictCommits.Change commit = commits.of(LOG, change(TransactionState.PREPARE_COMMIT, topics));
+        assertEquals(commit.rejectsAppend(), commit.rejectsAcknowledgement());
+        return commit.rejectsAppend();
     }
 
     private static TxnTransitMetadata change(TransactionState state, String... topics) {

@@ -61,7 +61,7 @@ final class Coordinator {
         this.log = log;
         this.removed = removed;
         this.nextProducerId = 1000L * (id + 1);
-        this.state = new StateManager(id, log.replicaManager(id, config), metadata, time);
+        this.state = new StateManager(id, log.replicaManager(id, config, metadata), metadata, time);
         MarkerBatches batches = new Batches(new TransactionPipelining(config, metadata));
         // A static mock would not survive the simulation's tests, which clear Mockito's caches.
         NetworkClient noNetwork = Mockito.mock(NetworkClient.class, Mockito.withSettings().stubOnly());
@@ -139,7 +139,7 @@ final class Coordinator {
 
         StateManager(int id, ReplicaManager replicas, MetadataCache metadata, Time time) {
             super(id, loads, replicas, metadata, LIMITS, time, METRICS);
-            this.appends = new Appends(replicas, metadata);
+            this.appends = new Appends(replicas, metadata, time);
         }
 
         @Override
@@ -160,8 +160,8 @@ final class Coordinator {
 
     private final class Appends extends EarlyAppends {
 
-        Appends(ReplicaManager replicas, MetadataCache metadata) {
-            super(replicas, metadata);
+        Appends(ReplicaManager replicas, MetadataCache metadata, Time time) {
+            super(replicas, metadata, time);
         }
 
         @Override

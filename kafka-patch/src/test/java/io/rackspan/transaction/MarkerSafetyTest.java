@@ -116,6 +116,40 @@ final class MarkerSafetyTest {
         assertEquals(List.of(Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.NONE), responses);
     }
 
+    @Test
+    void outcomeInTooFewRacksIsNeitherAcknowledgedNorMarkedAfterAFailover() {
+        add(DATA);
+        replicate();
+        List<Errors> responses = new ArrayList<>();
+        coordinator.end(ID, producer, TransactionResult.COMMIT, TransactionVersion.TV_2,
+            (error, next) -> responses.add(error));
+        log.isr = Set.of(0);
+        replicate();
+        assertEquals(List.of(Errors.COORDINATOR_NOT_AVAILABLE), responses);
+        failOver();
+        assertEquals(List.of(), sentMarkers());
+        log.isr = Set.of(0, 1);
+        assertEquals(List.of(DATA), sentMarkers());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void additionInTooFewRacksIsNotConfirmed(boolean isLoaded) {
+        add(DATA);
+        log.isr = Set.of(0);
+        replicate();
+        if (isLoaded) {
+            failOver();
+        }
+        List<Errors> responses = new ArrayList<>();
+        coordinator.verify(ID, producer, DATA, responses::add);
+        coordinator.add(ID, producer, Set.of(DATA), TransactionVersion.TV_2, responses::add);
+        log.isr = Set.of(0, 1);
+        coordinator.verify(ID, producer, DATA, responses::add);
+        assertEquals(List.of(Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.COORDINATOR_NOT_AVAILABLE, Errors.NONE),
+            responses);
+    }
+
     private void add(TopicPartition partition) {
         coordinator.add(ID, producer, Set.of(partition), TransactionVersion.TV_2, error -> { });
     }

@@ -15,9 +15,15 @@ import org.apache.kafka.common.requests.ProduceResponse.PartitionResponse;
 import org.apache.kafka.coordinator.transaction.TransactionLog;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionState;
+import org.apache.kafka.metadata.LeaderRecoveryState;
+import org.apache.kafka.metadata.MetadataCache;
+import org.apache.kafka.server.partition.CommittedPartitionState;
 import org.apache.kafka.storage.internals.log.FetchDataInfo;
 import org.apache.kafka.storage.internals.log.LogOffsetMetadata;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
+
+import io.rackspan.cluster.Leadership;
+import io.rackspan.cluster.RackGates;
 
 import org.mockito.Mockito;
 import org.mockito.invocation.InvocationOnMock;
@@ -26,6 +32,7 @@ import org.mockito.stubbing.Answer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 
 import scala.Function1;
@@ -47,6 +54,9 @@ final class ReplicatedLog {
     int epoch;
     int highWatermark;
     int appends;
+
+    /** It only decides the racks that the coordinator sees. */
+    Set<Integer> isr = Set.copyOf(ClusterMetadata.BROKERS);
 
     /** Too few replicas are in sync, so appends that wait for replication are rejected. */
     boolean isShort;
@@ -113,17 +123,20 @@ final class ReplicatedLog {
     }
 
     /** The part of a broker's replica manager that a transaction coordinator uses. */
-    ReplicaManager replicaManager(int broker, SwitchedConfig config) {
+    ReplicaManager replicaManager(int broker, SwitchedConfig config, MetadataCache metadata) {
         UnifiedLog log = stub(UnifiedLog.class, call -> switch (call.getMethod().getName()) {
             case "logStartOffset" -> 0L;
             case "highWatermark" -> (long) highWatermark;
             case "read" -> read(call.<Long>getArgument(0));
             default -> unexpected(call);
         });
+        RackGates gates = new RackGates(ID.topicPartition(), metadata, Leadership.of(
+            () -> leader == broker ? log : null, () -> new CommittedPartitionState(isr, LeaderRecoveryState.RECOVERED),
+            () -> ClusterMetadata.BROKERS, unused -> 1));
         Partition partition = stub(Partition.class, call -> switch (call.getMethod().getName()) {
             case "leaderLogIfLocal" -> Option.apply(leader == broker ? log : null);
             case "getLeaderEpoch" -> epoch;
-            case "rackGates" -> null;
+            case "rackGates" -> gates;
             default -> unexpected(call);
         });
         return stub(ReplicaManager.class, call -> switch (call.getMethod().getName()) {

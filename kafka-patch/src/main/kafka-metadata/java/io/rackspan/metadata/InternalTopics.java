@@ -4,6 +4,7 @@ package io.rackspan.metadata;
 import org.apache.kafka.common.internals.Topic;
 
 import java.util.List;
+import java.util.Map;
 
 /** The topics that Kafka creates for itself. A cluster of one broker must work with their defaults. */
 public final class InternalTopics {
@@ -16,6 +17,11 @@ public final class InternalTopics {
         Topic.TRANSACTION_STATE_TOPIC_NAME, Topic.SHARE_GROUP_STATE_TOPIC_NAME, REMOTE_LOG_METADATA);
 
     private InternalTopics() {
+    }
+
+    /** The most racks that commits need in an internal topic with these settings: its own minimum, ignoring a degrade. */
+    public static int commitRacksLimit(Map<String, String> topicConfig) {
+        return RackRules.declaredRacks(topicConfig, Map.of(LevelSettings.MIN_RACKS, String.valueOf(Integer.MAX_VALUE)));
     }
 
     /** True for a topic that Kafka creates for itself. */

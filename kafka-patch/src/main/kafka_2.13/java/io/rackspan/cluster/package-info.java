@@ -10,7 +10,8 @@
  * <li>Leadership: PartitionHooks, PartitionInternals, Leadership, PendingNote, ProposalBackoff, HandOver and the
  *     classes named Electable*, with FollowerDelays.</li>
  * <li>Acknowledgements: AckQuorum, the classes named Quorum*, ProduceAcks, AcksAllScope, Exposure, HeldListOffsets,
- *     ElrGate, LedgerGate and StrictCommits.</li>
+ *     ElrGate and LedgerGate.</li>
+ * <li>Coordinators: CommitRacks, StrictCommits, StrictOffsets, OffsetMarkers and LoadedOffsets.</li>
  * <li>The ISR: EarlyRemovalGate, StallWatch, WatchedFollower, FollowerLag, Receipt, SlowFollowers and
  *     ThrottleExemptions.</li>
  * <li>Rejections: RackGates, RackSpan, RackMetrics, ConsistencyGate, InternalWrites, Refusals, ShadowRefusals,

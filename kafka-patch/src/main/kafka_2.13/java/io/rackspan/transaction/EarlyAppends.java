@@ -5,12 +5,15 @@ import kafka.cluster.Partition;
 import kafka.server.ReplicaManager;
 
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.coordinator.transaction.TransactionMetadata;
 import org.apache.kafka.coordinator.transaction.TransactionState;
 import org.apache.kafka.coordinator.transaction.TxnTransitMetadata;
 import org.apache.kafka.metadata.MetadataCache;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
+
+import io.rackspan.cluster.CommitRacks;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.yammer.metrics.core.Meter;
@@ -43,6 +46,7 @@ public class EarlyAppends {
 
     private final ReplicaManager replicas;
     private final TransactionPipelining pipelining;
+    private final CommitRacks racks;
     private final KafkaMetricsGroup metrics = new KafkaMetricsGroup("kafka.server", "ReplicaManager");
     private final Meter rate = metrics.newMeter(RATE, "additions", TimeUnit.SECONDS);
 
@@ -61,8 +65,9 @@ public class EarlyAppends {
     private final Map<String, Object> locks =
         Caffeine.newBuilder().weakValues().executor(Runnable::run).<String, Object>build().asMap();
 
-    public EarlyAppends(ReplicaManager replicas, MetadataCache metadata) {
+    public EarlyAppends(ReplicaManager replicas, MetadataCache metadata, Time time) {
         this.replicas = replicas;
+        this.racks = new CommitRacks(metadata, time);
         this.pipelining = new TransactionPipelining(replicas.config(), metadata);
     }
 
@@ -109,6 +114,14 @@ public class EarlyAppends {
         }
     }
 
+    /** Notes the last record of a transaction. Even below the high watermark, it may be in too few racks. */
+    public void loaded(TopicPartition log, int coordinatorEpoch, TransactionMetadata transaction) {
+        if (racks.isOn() && !transaction.topicPartitions().isEmpty()) {
+            (transaction.state() == TransactionState.ONGOING ? applied : prepared)
+                .putIfAbsent(transaction, new Position(log, coordinatorEpoch, 0));
+        }
+    }
+
     /**
      * True if every future coordinator will know the transaction's partitions. Only then may a leader be told that its
      * partition is already in the transaction. Needs the transaction's lock.
@@ -130,13 +143,13 @@ public class EarlyAppends {
         return Caffeine.newBuilder().weakKeys().executor(Runnable::run).<TransactionMetadata, Position>build().asMap();
     }
 
-    /** Forgets the transaction's record if that is replicated, and returns false otherwise. */
+    /** Forgets the transaction's record if that is replicated to the racks of its topics. Returns false otherwise. */
     private boolean release(Map<TransactionMetadata, Position> records, TransactionMetadata transaction) {
         Position position = records.get(transaction);
         if (position == null) {
             return true;
         }
-        if (!isBelowHighWatermark(position)) {
+        if (!isBelowHighWatermark(position) || racks.isShort(replicas, position.log, transaction.topicPartitions())) {
             return false;
         }
         records.remove(transaction);
