@@ -13,7 +13,7 @@ from harness.spec.rackspan_level import at_level
 from system_tests.lib import expect, wire
 from system_tests.lib.acks import CALM
 from system_tests.lib.base import RackTest
-from system_tests.lib.transactions import begun, ended
+from system_tests.lib.transactions import TRANSACTION_LOG, begun, ended
 
 INTERNAL = {
     "transaction.state.log.replication.factor": 2,
@@ -26,12 +26,15 @@ LOOK_S, SECONDS = 3.0, 60.0
 
 
 class Markers(RackTest):
-    """One broker a rack; the topic requires both, the state of transactions does not."""
+    """One broker a rack; the topic requires both, the transaction log has its own minimum of one."""
 
     def test_refused_markers_are_sent_again_at_a_pace_and_end_the_transaction(self) -> None:
         """The transaction is prepared in the outage; its end is written when the rack is back, and the record once."""
         with self.racks(self.spec("a:1,b:1", settings=CALM | INTERNAL), shared=False) as kafka:
             topics = self.topics(kafka)
+            topics.create(
+                TRANSACTION_LOG, [[1, 2]], cleanup_policy="compact", min_insync_replicas=1, min_insync_racks=1
+            )
             topics.create("t", [[1, 2]], min_insync_replicas=1, min_insync_racks=2)
             topics.create("free", [[1]])
             wait_for("a coordinator", lambda: transact(kafka, "first", "free"), SECONDS)

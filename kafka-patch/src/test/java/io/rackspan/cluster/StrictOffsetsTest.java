@@ -218,8 +218,8 @@ final class StrictOffsetsTest {
         when(shares.writeState(any(), any())).thenReturn(completedFuture(new WriteShareGroupStateResponseData()
             .setResults(Stream.of(topics).map(topic -> WriteShareGroupStateResponse
                 .toResponseData(broker.cache.getTopicId(topic), 0).results().get(0)).toList())));
-        WriteShareGroupStateResponse response =
-            send(new WriteShareGroupStateRequest.Builder(new WriteShareGroupStateRequestData().setGroupId("g")).build());
+        var request = new WriteShareGroupStateRequestData().setGroupId("group");
+        WriteShareGroupStateResponse response = send(new WriteShareGroupStateRequest.Builder(request).build());
         return response.data().results().stream()
             .map(result -> Errors.forCode(result.partitions().get(0).errorCode())).toList();
     }

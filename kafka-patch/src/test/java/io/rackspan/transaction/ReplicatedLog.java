@@ -130,9 +130,7 @@ final class ReplicatedLog {
             case "read" -> read(call.<Long>getArgument(0));
             default -> unexpected(call);
         });
-        RackGates gates = new RackGates(ID.topicPartition(), metadata, Leadership.of(
-            () -> leader == broker ? log : null, () -> new CommittedPartitionState(isr, LeaderRecoveryState.RECOVERED),
-            () -> ClusterMetadata.BROKERS, unused -> 1));
+        RackGates gates = gates(broker, log, metadata);
         Partition partition = stub(Partition.class, call -> switch (call.getMethod().getName()) {
             case "leaderLogIfLocal" -> Option.apply(leader == broker ? log : null);
             case "getLeaderEpoch" -> epoch;
@@ -148,6 +146,12 @@ final class ReplicatedLog {
             case "appendRecords" -> append(broker, call);
             default -> call.getMethod().getName().contains("$default$") ? call.callRealMethod() : unexpected(call);
         });
+    }
+
+    private RackGates gates(int broker, UnifiedLog log, MetadataCache metadata) {
+        return new RackGates(ID.topicPartition(), metadata, Leadership.of(
+            () -> leader == broker ? log : null, () -> new CommittedPartitionState(isr, LeaderRecoveryState.RECOVERED),
+            () -> ClusterMetadata.BROKERS, unused -> 1));
     }
 
     private FetchDataInfo read(long offset) {

@@ -26,7 +26,7 @@ final class CoordinatorOutageTest extends AutopilotFixture {
         assertEquals(List.of(), changes);
         run(100);
         assertEquals(List.of("DEGRADE orders", "DEGRADE " + OFFSETS, "DEGRADE " + TRANSACTIONS), changes);
-        assertEquals(1, lines("degrade orders: transactions have been rejected for 10 s").size());
+        assertEquals(1, lines("degrade orders: commits have been rejected for 10 s").size());
         inSync(1, 2, 3, 4);
         run(31);
         assertEquals(Map.of(), degrades);
@@ -54,15 +54,25 @@ final class CoordinatorOutageTest extends AutopilotFixture {
     }
 
     @ParameterizedTest
-    @CsvSource({OFFSETS + ", 1", "__share_group_state, 1", "__remote_log_metadata, 0"})
-    void blockedGroupsNeedOnlyTheirOwnTopicDegraded(String internal, int degraded) throws Exception {
+    @CsvSource({OFFSETS + ", 2", "__share_group_state, 2", "__remote_log_metadata, 0"})
+    void blockedGroupsNeedTheSelectedTopicsDegradedToo(String internal, int degraded) throws Exception {
         List.of("orders", TRANSACTIONS).forEach(topic -> cluster.put(topic, ALL));
         cluster.put(internal, ALL, 1, 2);
         start(DEGRADE, false);
         run(10);
         assertEquals(List.of(), changes);
         run(60);
-        assertEquals(List.of("DEGRADE " + internal).subList(0, degraded), changes);
+        assertEquals(List.of("DEGRADE orders", "DEGRADE " + internal).subList(0, degraded), changes);
+    }
+
+    @Test
+    void aLogWithItsOwnMinimumOfOneRackBlocksNothing() throws Exception {
+        inOneRack = Set.of(TRANSACTIONS);
+        cluster.put("orders", ALL);
+        cluster.put(TRANSACTIONS, ALL, 1, 2);
+        start(DEGRADE, false);
+        run(30);
+        assertEquals(List.of(), changes);
     }
 
     @Test

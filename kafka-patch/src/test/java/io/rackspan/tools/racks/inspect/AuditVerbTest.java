@@ -79,7 +79,8 @@ final class AuditVerbTest {
 
     @Test
     void auditAndStatusNameInternalTopicsThatRequireFewerRacks() throws Exception {
-        Topic weak = Views.topic("__transaction_state", Map.of(), Views.partition(List.of(1, 2, 3)));
+        Topic weak = Views.topic("__transaction_state", Map.of(Views.MIN_RACKS, "1"),
+            Views.partition(List.of(1, 2, 3)));
         ClusterView view = Views.of("abc", topic("orders", 1, 2, 3), topic("__consumer_offsets", 1, 2, 3), weak);
         CapturedOutput status = CapturedOutput.of(false, out -> StatusVerb.run(view, view.topics().values(), out));
         for (CapturedOutput output : List.of(audit(view, false, false), status)) {

@@ -11,6 +11,8 @@ import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.LeaderRule;
 import io.rackspan.prediction.Predictor;
 import io.rackspan.tools.racks.autopilot.Policy.DegradeRule;
+import io.rackspan.tools.racks.common.CommitLogs;
+import io.rackspan.tools.racks.common.CommitLogs.Shortage;
 import io.rackspan.tools.racks.common.Impact;
 import io.rackspan.tools.racks.common.Outage;
 import io.rackspan.tools.racks.common.Reach;
@@ -27,8 +29,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
-import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME;
 import static org.apache.kafka.common.internals.Topic.isInternal;
 
 /**
@@ -38,8 +38,8 @@ import static org.apache.kafka.common.internals.Topic.isInternal;
  * those changes again.
  *
  * <p>An application that waits for its coordinator sends no write that its topic could reject. So the coordinators'
- * topics are watched too, and a topic is also <em>blocked</em> while the transaction log lacks racks: the coordinator
- * then commits only the transactions whose topics are degraded.
+ * topics are watched too, and a topic is also <em>blocked</em> while one of them lacks its racks: the coordinator
+ * then accepts only the commits whose topics are degraded.
  */
 final class DegradePlan {
 
@@ -137,9 +137,7 @@ final class DegradePlan {
         private final ClusterView view;
         private final long nowMs;
         private final long controllerMs;
-        private final Topic transactionLog;
-        /** The partitions of the transaction log that are in sync in fewer racks than it declares. */
-        private final List<Partition> shortOfRacks;
+        private final CommitLogs logs;
         /** The rule of a topic that is degraded in this pass or already was. */
         private DegradeRule degrading;
         /** The rule with the shortest wait among those of the topics that no operator has degraded. */
@@ -150,10 +148,7 @@ final class DegradePlan {
             this.view = view;
             this.nowMs = nowMs;
             this.controllerMs = controllerMs;
-            transactionLog = view.topics().get(TRANSACTION_STATE_TOPIC_NAME);
-            shortOfRacks = transactionLog == null ? List.of() : rejecting(transactionLog).stream()
-                .filter(partition -> view.span(partition.isr()) < view.declaredMinRacks(transactionLog))
-                .filter(partition -> view.span(partition.isr()) < view.span(partition.replicas())).toList();
+            logs = new CommitLogs(view);
         }
 
         /** Notices the degrades that were ended while they were needed, and forgets that when the outage is over. */
@@ -165,7 +160,8 @@ final class DegradePlan {
                 }
             });
             backoffs.keySet().removeIf(name -> !view.topics().containsKey(name)
-                || shortOfRacks.isEmpty() && rejecting(view.topics().get(name)).isEmpty());
+                || logs.shortages().stream().allMatch(Shortage::isMisplaced)
+                    && rejecting(view.topics().get(name)).isEmpty());
         }
 
         void selected(Topic topic, DegradeRule rule) {
@@ -192,7 +188,7 @@ final class DegradePlan {
                 move(topic, rule, blocking);
             }
             String period = rule.afterMs() / 1000 + " s";
-            String rejected = rejecting(topic).isEmpty() ? "transactions" : "writes";
+            String rejected = rejecting(topic).isEmpty() ? "commits" : "writes";
             if (forMs < rule.afterMs()) {
                 add(topic, Action.WAIT, rejected + " are rejected; the degrade follows if that lasts " + period, null);
             } else {
@@ -227,18 +223,16 @@ final class DegradePlan {
             }
         }
 
-        /** The partitions, of the topic or of the transaction log, because of which the topic needs a degrade. */
+        /** The partitions, of the topic or of a coordinator, because of which the topic needs a degrade. */
         private List<Partition> blocking(Topic topic, DegradeRule rule) {
             return Stream.concat(rejecting(topic).stream(), blockingCommits(topic, rule).stream()).toList();
         }
 
-        /** Of the internal topics, only the groups' offsets take part in transactions. */
+        /** A misplaced partition is no outage, so a degrade for it would never end. */
         private List<Partition> blockingCommits(Topic topic, DegradeRule rule) {
-            boolean isTransactional =
-                !InternalTopics.contains(topic.name()) || topic.name().equals(GROUP_METADATA_TOPIC_NAME);
-            List<Partition> tooNarrow = shortOfRacks.stream()
-                .filter(partition -> view.span(partition.isr()) < view.declaredMinRacks(topic)).toList();
-            return isTransactional && helps(transactionLog, rule, tooNarrow) ? tooNarrow : List.of();
+            return logs.blocking(topic).stream().filter(shortage -> !shortage.isMisplaced()
+                    && shortage.inSync() >= rule.racks() && helps(shortage.log(), rule, List.of(shortage.partition())))
+                .map(Shortage::partition).toList();
         }
 
         private boolean helps(Topic topic, DegradeRule rule, List<Partition> rejecting) {

@@ -7,6 +7,7 @@ import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.Prediction;
+import io.rackspan.tools.racks.common.CommitLogs;
 import io.rackspan.tools.racks.common.Impact;
 import io.rackspan.tools.racks.common.Output;
 
@@ -17,8 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The topics that need a degrade to accept writes, and the highest minimums with which all of them do. Degrades that
- * are in force are ignored, so that a new one can extend them.
+ * The topics that need a degrade to accept writes and commits, and the highest minimums with which all of them do.
+ * Degrades that are in force are ignored, so that a new one can extend them.
  *
  * @param racks    the value for --to; null if enough racks are in sync
  * @param replicas the value for --min-insync-replicas; null if enough replicas are in sync
@@ -29,6 +30,7 @@ public record DegradeNeed(List<Topic> topics, Integer racks, Integer replicas) {
         List<Topic> topics = new ArrayList<>();
         Integer racks = null;
         Integer replicas = null;
+        CommitLogs logs = new CommitLogs(view);
         for (Topic topic : candidates) {
             Impact impact = Impact.now(view, withoutDegrade(topic));
             boolean isAffected = false;
@@ -40,6 +42,10 @@ public record DegradeNeed(List<Topic> topics, Integer racks, Integer replicas) {
                     racks = lowest(racks, view.span(now.isr()), impact.requiredRacks(partition));
                     replicas = lowest(replicas, now.isr().size(), impact.requiredReplicas(partition));
                 }
+            }
+            for (CommitLogs.Shortage shortage : logs.blocking(topic)) {
+                isAffected = true;
+                racks = lowest(racks, shortage.inSync(), view.declaredMinRacks(topic));
             }
             if (isAffected) {
                 topics.add(topic);

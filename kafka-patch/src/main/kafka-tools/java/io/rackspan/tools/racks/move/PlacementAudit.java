@@ -10,6 +10,7 @@ import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Settings;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.LeaderRule;
+import io.rackspan.tools.racks.common.CommitLogs;
 import io.rackspan.tools.racks.common.RackNames;
 import io.rackspan.tools.racks.common.Report;
 
@@ -74,11 +75,13 @@ public final class PlacementAudit {
     private final ClusterView view;
     private final int minRacks;
     private final boolean twoSites;
+    private final CommitLogs commitLogs;
 
     /** @param minRacks the racks that every partition must be in, if its topic does not require more */
     public PlacementAudit(ClusterView view, int minRacks) {
         this.view = view;
         this.minRacks = minRacks;
+        this.commitLogs = new CommitLogs(view);
         this.twoSites = view.racks().size() == 2;
     }
 
@@ -119,7 +122,7 @@ public final class PlacementAudit {
         if (missingRacks(topic, replicas) > 0) {
             add(found, Kind.TOO_FEW_RACKS, topic, partition,
                 "the replicas are in " + Report.count(view.span(replicas), "rack")
-                    + " instead of " + Math.max(minRacks, settings.minRacks()));
+                    + " instead of " + requiredRacks(topic));
         }
         if (!rejects) {
             view.racksOf(replicas).forEach(rack -> addForRack(found, topic, partition, rule, rack));
@@ -156,7 +159,11 @@ public final class PlacementAudit {
 
     /** The number of additional racks that these replicas need. */
     int missingRacks(Topic topic, List<Integer> replicas) {
-        return Math.max(0, Math.max(minRacks, view.declaredMinRacks(topic)) - view.span(replicas));
+        return Math.max(0, requiredRacks(topic) - view.span(replicas));
+    }
+
+    private int requiredRacks(Topic topic) {
+        return Math.max(Math.max(minRacks, view.declaredMinRacks(topic)), commitLogs.required(topic));
     }
 
     /** A degrade is temporary, so placement is judged by the settings that apply after it. */
