@@ -84,6 +84,9 @@ public final class LevelSettings {
     public static ApiError check(ConfigRecord record, short level) {
         if (level > 0 && record.name().equals(Degrade.NAME) && record.value() != null) // The controller writes it without asking
             return new ApiError(Errors.INVALID_CONFIG, Degrade.NAME + " cannot be set here. Use kafka-racks.sh degrade on an existing topic.");
+        if (level > 0 && record.name().equals(STRICT) && isStrict(record.value()) && record.resourceType() == ConfigResource.Type.BROKER.id() &&
+            !record.resourceName().isEmpty())
+            return new ApiError(Errors.INVALID_CONFIG, STRICT + "=true would not be enforced for a single broker. Set it on a topic or as the cluster default.");
         if (level > 0 || !needsLevel(record.name(), record.value()))
             return ApiError.NONE;
         return new ApiError(Errors.INVALID_CONFIG, record.name() + "=" + record.value() + " cannot be set for " +

@@ -17,6 +17,9 @@ import org.apache.kafka.metadata.bootstrap.BootstrapMetadata;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.common.Rule;
 import io.rackspan.metadata.BrokerRacks;
@@ -24,11 +27,9 @@ import io.rackspan.metadata.InternalTopics;
 import io.rackspan.metadata.LevelObstacles;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.metadata.RackRules;
+import io.rackspan.metadata.StaticDefaults;
 import io.rackspan.metadata.UnversionedCluster;
 import io.rackspan.protocol.Racks;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -43,6 +44,7 @@ import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * A change of the level of rackspan.version: what prevents it, and what is written with it. The base checks all else, such as
@@ -158,19 +160,19 @@ final class RackspanLevel {
     /** The cluster defaults to add when the level is raised from 0. Those of an unversioned cluster were in force already. */
     private Map<String, String> importedDefaults() {
         if (!isUnversioned())
-            return importedRacks().map(racks -> Map.of(RACKS, racks)).orElse(Map.of());
+            return staticValues().entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().value));
         Map<String, String> imported = new TreeMap<>(usages.strictestDefaults());
         imported.keySet().removeAll(configs.clusterConfig().keySet());
         return imported;
     }
 
-    /** The metadata of a new cluster; at level 1 with this controller's static min.insync.racks as cluster default. */
+    /** The metadata of a new cluster; from level 1 with this controller's {@link StaticDefaults} as cluster defaults. */
     static BootstrapMetadata withStaticRacks(BootstrapMetadata bootstrap, ConfigurationControlManager configs) {
-        String racks = configs.staticValue(RACKS);
-        if (bootstrap.featureLevel(RackspanVersion.FEATURE_NAME) == 0 || !LevelSettings.needsLevel(RACKS, racks))
+        Map<String, String> values = StaticDefaults.in(configs::staticValue);
+        if (bootstrap.featureLevel(RackspanVersion.FEATURE_NAME) == 0 || values.isEmpty())
             return bootstrap;
         List<ApiMessageAndVersion> records = new ArrayList<>(bootstrap.records());
-        records.add(clusterDefault(RACKS, racks));
+        values.forEach((name, value) -> records.add(clusterDefault(name, value)));
         return BootstrapMetadata.fromRecords(records, bootstrap.source());
     }
 
@@ -212,10 +214,38 @@ final class RackspanLevel {
             .setName(name).setValue(value), (short) 0);
     }
 
-    /** The static value that counts once; none if the cluster has a default already. */
-    private Optional<String> importedRacks() {
-        String racks = configs.staticValue(RACKS);
-        return configs.clusterConfig().containsKey(RACKS) || !LevelSettings.needsLevel(RACKS, racks) ? Optional.empty() : Optional.of(racks);
+    /**
+     * Makes the {@link StaticDefaults} of a registering broker the cluster defaults while there is no topic that they could
+     * stop. Otherwise the broker finds no default, and exits.
+     */
+    ControllerResult<Void> importFrom(BrokerRegistrationRequestData request, String clusterId) {
+        List<ApiMessageAndVersion> records = new ArrayList<>();
+        if (features.rackspanLevel() > 0 && clusterId.equals(request.clusterId()) && partitions.allTopics().isEmpty())
+            StaticDefaults.of(request).forEach((name, value) -> {
+                // A default above 1 may be another node's value, but one of 1 or false is the operator's.
+                String current = configs.clusterConfig().get(name);
+                boolean isOpen = current == null || LevelSettings.needsLevel(name, current) && LevelSettings.number(current) < LevelSettings.number(value);
+                if (isOpen && configs.validateClusterDefault(name, value).isSuccess()) {
+                    LOG.info("Setting the cluster default of {} to {}, the value in server.properties of broker {}.", name, value, request.brokerId());
+                    records.add(clusterDefault(name, value));
+                }
+            });
+        return ControllerResult.atomicOf(records, null);
+    }
+
+    /** @param file names the node's server.properties at the start of a sentence */
+    private record StaticValue(String value, String file) { }
+
+    /** The strictest {@link StaticDefaults} of this controller and the registered brokers, where the cluster has no default. */
+    private Map<String, StaticValue> staticValues() {
+        Map<String, StaticValue> found = new TreeMap<>();
+        StaticDefaults.in(configs::staticValue).forEach((name, value) -> found.put(name, new StaticValue(value, "This controller's server.properties")));
+        new TreeMap<>(brokers.brokerRegistrations()).forEach((id, broker) ->
+            StaticDefaults.registered(feature -> broker.supportedFeatures().getOrDefault(feature, QuorumFeatures.DISABLED).max()).forEach((name, value) ->
+                found.merge(name, new StaticValue(value, "The server.properties of broker " + id),
+                    (one, other) -> LevelSettings.number(other.value) > LevelSettings.number(one.value) ? other : one)));
+        found.keySet().removeAll(configs.clusterConfig().keySet());
+        return found;
     }
 
     /** The base names only the first of the registered nodes that do not support a level. */
@@ -241,12 +271,13 @@ final class RackspanLevel {
     /** Everything at once, so that one attempt shows what is left to do. */
     private Optional<String> reasonNotToRaise() {
         List<String> reasons = new ArrayList<>();
-        Optional<ApiError> racks = importedRacks().map(value -> configs.validateClusterDefault(RACKS, value)).filter(ApiError::isFailure);
-        racks.ifPresent(error ->
-            reasons.add("This controller's server.properties sets " + RACKS + ", which would become the cluster default. " + error.message()));
-        SortedSet<String> narrow = racks.isPresent() ? new TreeSet<>() : importedRacks().map(this::inFewerRacks).orElseGet(TreeSet::new);
+        StaticValue racks = staticValues().get(RACKS);
+        ApiError error = racks == null ? ApiError.NONE : configs.validateClusterDefault(RACKS, racks.value);
+        if (error.isFailure())
+            reasons.add(racks.file + " sets " + RACKS + ", which would become the cluster default. " + error.message());
+        SortedSet<String> narrow = racks == null || error.isFailure() ? new TreeSet<>() : inFewerRacks(racks.value);
         if (!narrow.isEmpty())
-            reasons.add("This controller's server.properties sets " + RACKS + "=" + importedRacks().get() + ", which would become the cluster " +
+            reasons.add(racks.file + " sets " + RACKS + "=" + racks.value + ", which would become the cluster " +
                 "default. These topics are in fewer racks and would reject writes with acks=all: " + LevelSettings.named(narrow) + ". Reassign them, set " + RACKS +
                 "=1 on them or as the cluster default, or remove the setting from that file.");
         SortedSet<String> inconsistent = new TreeSet<>();
