@@ -4,21 +4,29 @@ package io.rackspan.recovery;
 import kafka.cluster.Partition;
 
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
+import org.apache.kafka.common.metadata.PartitionChangeRecord;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.image.MetadataDelta;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.MetadataProvenance;
 import org.apache.kafka.metadata.MetadataCache;
+import org.apache.kafka.server.purgatory.DeleteRecordsPartitionStatus;
 import org.apache.kafka.server.replica.Replica;
 import org.apache.kafka.storage.internals.log.LogOffsetMetadata;
 import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
-
-import io.rackspan.common.Deletion;
-import io.rackspan.metadata.DeletedRecords;
-import io.rackspan.metadata.DeletionReports;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+import io.rackspan.common.Deletion;
+import io.rackspan.metadata.DeletedRecords;
+import io.rackspan.metadata.DeletionReports;
+
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -26,7 +34,6 @@ import scala.Option;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.mockito.Mockito.doReturn;
 import static org.mockito.Mockito.mock;
 
@@ -64,9 +71,15 @@ final class DeletionReporterTest extends LogOnDisk {
         return List.copyOf(DeletionReports.in(heartbeat).values());
     }
 
-    private CompletableFuture<Void> respond() {
-        CompletableFuture<Void> response = new CompletableFuture<>();
-        reporter.respond(List.of(log.topicPartition()), () -> response.complete(null));
+    private CompletableFuture<Errors> respond() {
+        return respond(DELETION.offset(), Integer.MAX_VALUE);
+    }
+
+    private CompletableFuture<Errors> respond(long offset, long timeoutMs) {
+        CompletableFuture<Errors> response = new CompletableFuture<>();
+        DeleteRecordsPartitionResult result = new DeleteRecordsPartitionResult();
+        reporter.respond(Map.of(log.topicPartition(), new DeleteRecordsPartitionStatus(offset, result)), timeoutMs,
+            () -> response.complete(Errors.forCode(result.errorCode())));
         time.scheduler.tick();
         return response;
     }
@@ -88,7 +101,7 @@ final class DeletionReporterTest extends LogOnDisk {
     void aDeletionThatAllReplicasHaveCostsNoMetadataAndNoWait() throws IOException {
         delete(LogStartOffsetIncrementReason.ClientRecordDeletion, 1, 2);
         fetch(3, DELETION.offset());
-        assertTrue(respond().isDone());
+        assertEquals(Errors.NONE, respond().getNow(null));
         assertEquals(List.of(), heartbeat());
     }
 
@@ -99,35 +112,62 @@ final class DeletionReporterTest extends LogOnDisk {
         assertEquals(List.of(), heartbeat());
         log.maybeIncrementLogStartOffset(6, LogStartOffsetIncrementReason.LeaderOffsetIncremented);
         doReturn(Option.apply(log)).when(partition).leaderLogIfLocal();
-        assertTrue(respond().isDone());
         assertEquals(List.of(), heartbeat());
+        assertFalse(respond().isDone(), "a client repeats its deletion at this leader");
+        assertEquals(List.of(DELETION), heartbeat());
     }
 
     @Test
-    void anUnprotectedPartitionStaysAsInStockKafka() throws IOException {
-        racks = 1;
+    void atLevel0TheResponseWaitsOnlyForEligibleReplicas() throws IOException {
+        level = 0;
         delete(LogStartOffsetIncrementReason.ClientRecordDeletion, 1, 2);
-        assertTrue(respond().isDone());
+        assertEquals(Errors.NONE, respond().getNow(null));
         assertEquals(List.of(), heartbeat());
+
+        MetadataDelta delta = new MetadataDelta.Builder().setImage(image()).build();
+        delta.replay(
+            new PartitionChangeRecord().setTopicId(TOPIC_ID).setPartitionId(0).setEligibleLeaderReplicas(List.of(3)));
+        MetadataImage withElr = delta.apply(MetadataProvenance.EMPTY);
+        reporter = new DeletionReporter(() -> withElr, name -> partition, () -> { }, time.scheduler);
+        CompletableFuture<Errors> response = respond();
+        assertFalse(response.isDone());
+        fetch(3, DELETION.offset());
+        reporter.onMetadataUpdate(null, withElr, null);
+        assertEquals(Errors.NONE, response.getNow(null));
     }
 
     @Test
     void theResponseWaitsForTheController() throws IOException {
         delete(LogStartOffsetIncrementReason.ClientRecordDeletion, 1, 2);
-        long began = System.nanoTime();
-        CompletableFuture<Void> response = respond();
-        boolean wasSentEarly = response.isDone()
-            && System.nanoTime() - began < TimeUnit.MILLISECONDS.toNanos(DeletionReporter.MAX_HOLD_MS);
-        assertFalse(wasSentEarly);
+        CompletableFuture<Errors> response = respond();
+        assertFalse(response.isDone());
         deleted = new DeletedRecords(DELETION, 0);
         reporter.onMetadataUpdate(null, image(), null);
-        assertTrue(response.isDone());
+        assertEquals(Errors.NONE, response.getNow(null));
     }
 
     @Test
-    void theResponseIsSentWithoutAController() throws Exception {
+    void theRequestTimesOutWithoutAController() throws Exception {
         delete(LogStartOffsetIncrementReason.ClientRecordDeletion, 1, 2);
-        respond().get(1, TimeUnit.MINUTES);
+        assertEquals(Errors.REQUEST_TIMED_OUT, respond(DELETION.offset(), 0).get(1, TimeUnit.MINUTES));
+        assertEquals(List.of(DELETION), heartbeat());
+    }
+
+    @Test
+    void aLeaderThatIsReplacedMeanwhileReportsNoSuccess() throws IOException {
+        delete(LogStartOffsetIncrementReason.ClientRecordDeletion, 1, 2);
+        CompletableFuture<Errors> response = respond();
+        doReturn(Option.empty()).when(partition).leaderLogIfLocal();
+        reporter.onMetadataUpdate(null, image(), null);
+        assertEquals(Errors.NOT_LEADER_OR_FOLLOWER, response.getNow(null));
+    }
+
+    @Test
+    void aSmallerDeletionDoesNotReplaceTheRecordedOneOfAnEarlierEpoch() throws IOException {
+        delete(LogStartOffsetIncrementReason.LeaderOffsetIncremented, 1, 2);
+        deleted = new DeletedRecords(new Deletion(DELETION.offset(), 1), 0);
+        reporter = new DeletionReporter(this::image, name -> partition, () -> { }, time.scheduler);
+        respond(2, 0);
         assertEquals(List.of(DELETION), heartbeat());
     }
 }

@@ -44,10 +44,11 @@ final class LogStartTest extends LogOnDisk {
 
     @ParameterizedTest
     @CsvSource({"ClientRecordDeletion, 2, 4, 4", "LeaderOffsetIncremented, 2, 9, 9", "SegmentDeletion, 2, 4, 0",
-        "ClientRecordDeletion, 1, 4, 0"})
-    void anOrderedDeletionOfAProtectedLogSurvivesCrashes(LogStartOffsetIncrementReason reason, int minRacks,
-                                                         long offset, long expected) throws IOException {
+        "ClientRecordDeletion, 1, 4, 4"})
+    void anOrderedDeletionSurvivesCrashes(LogStartOffsetIncrementReason reason, int minRacks, long offset,
+                                          long expected) throws IOException {
         racks = minRacks;
+        level = (short) (minRacks - 1);
         writeThreeSegments();
         delete(offset, reason);
         assertEquals(expected, startAfterCrash());

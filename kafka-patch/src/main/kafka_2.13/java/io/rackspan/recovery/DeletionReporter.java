@@ -5,7 +5,10 @@ import kafka.cluster.Partition;
 
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DeleteRecordsResponse;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.loader.LoaderManifest;
@@ -13,6 +16,7 @@ import org.apache.kafka.image.publisher.MetadataPublisher;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.TopicIdPartition;
+import org.apache.kafka.server.purgatory.DeleteRecordsPartitionStatus;
 import org.apache.kafka.server.util.Scheduler;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
@@ -20,19 +24,23 @@ import io.rackspan.common.Deletion;
 import io.rackspan.metadata.DeletionReports;
 import io.rackspan.metadata.LogReports;
 import io.rackspan.metadata.RecoveryRules;
+import io.rackspan.storage.LogStart;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 /**
  * Tells the controller of the deletions that a replica outside the ISR has missed, for the protected partitions that
@@ -40,8 +48,8 @@ import java.util.stream.IntStream;
  */
 public final class DeletionReporter implements MetadataPublisher {
 
-    /** The longest delay of a DeleteRecords response. The controller may be down, or too old to record deletions. */
-    static final long MAX_HOLD_MS = 3_000;
+    /** The least time that a DeleteRecords response waits, whatever is left of the request's timeout. */
+    static final long MIN_HOLD_MS = 3_000;
 
     /** Where a deletion is known. */
     public enum Spread {
@@ -53,6 +61,8 @@ public final class DeletionReporter implements MetadataPublisher {
         MISSED
     }
 
+    private record Awaited(TopicPartition name, long offset) { }
+
     private final Supplier<MetadataImage> metadata;
     private final Function<TopicPartition, Partition> partitions;
     private final Runnable heartbeatNow;
@@ -61,8 +71,8 @@ public final class DeletionReporter implements MetadataPublisher {
     /** The log start offsets that may not have spread completely. */
     private final Map<TopicPartition, Long> pending = new ConcurrentHashMap<>();
 
-    /** The DeleteRecords responses that wait for the controller, with their partitions. */
-    private final Map<CompletableFuture<Void>, Map<TopicPartition, Long>> held = new ConcurrentHashMap<>();
+    /** The partitions of DeleteRecords responses that wait, each with its outcome. */
+    private final Map<CompletableFuture<Errors>, Awaited> held = new ConcurrentHashMap<>();
 
     /** @param partitions the online partition of a name, or null */
     public DeletionReporter(Supplier<MetadataImage> metadata, Function<TopicPartition, Partition> partitions,
@@ -81,57 +91,80 @@ public final class DeletionReporter implements MetadataPublisher {
                 || known.recovery.deleted().includes(new Deletion(offset, partition.getLeaderEpoch()))) {
             return Spread.COMPLETE;
         }
-        IntPredicate lacksIt = id -> partition.getReplica(id)
-            .exists(follower -> follower.stateSnapshot().logStartOffset() < offset);
+        IntPredicate lacksIt = lacks(partition, offset);
         if (IntStream.of(known.replicas).filter(id -> !Replicas.contains(known.isr, id)).anyMatch(lacksIt)) {
             return Spread.MISSED;
         }
         return IntStream.of(known.isr).anyMatch(lacksIt) ? Spread.FETCHING : Spread.COMPLETE;
     }
 
+    private static IntPredicate lacks(Partition partition, long offset) {
+        return id -> partition.getReplica(id).exists(follower -> follower.stateSnapshot().logStartOffset() < offset);
+    }
+
     /**
      * Notes that the start of a log has moved. It runs under the log's lock.
      *
-     * @return false if the partition is not protected
+     * @return false if the log belongs to no partition of the cluster
      */
     public boolean deleted(UnifiedLog log) {
-        boolean isProtected = protectedPartition(log, metadata.get()) != null;
+        MetadataImage image = metadata.get();
         // A follower also copies the start of a leader that has lost segments.
-        if (isProtected && leaderLog(partitions.apply(log.topicPartition())) != null) {
+        if (protectedPartition(log, image) != null && leaderLog(partitions.apply(log.topicPartition())) != null) {
             pending.put(log.topicPartition(), log.logStartOffset());
         }
-        return isProtected;
+        return LocalLogs.partition(log, image) != null;
     }
 
-    /** Sends a DeleteRecords response once its deletions are flushed, and recorded if a replica has missed them. */
-    public void respond(Collection<TopicPartition> names, Runnable response) {
-        List<UnifiedLog> logs = names.stream().map(partitions).map(DeletionReporter::leaderLog).filter(Objects::nonNull)
-            .filter(log -> log.observer().start().isPresent()).toList();
-        if (logs.isEmpty()) {
-            response.run();
-            return;
-        }
-        Map<TopicPartition, Long> offsets = new HashMap<>();
-        logs.forEach(log -> log.observer().start()
-            .ifPresent(start -> offsets.put(log.topicPartition(), start.deletion().offset())));
-        // After a retry in a later leader epoch, the log start has not moved again.
-        offsets.forEach(pending::putIfAbsent);
-        CompletableFuture<Void> recorded = new CompletableFuture<>();
-        CompletableFuture<Void> flushed = new CompletableFuture<>();
-        held.put(recorded, offsets);
-        CompletableFuture.allOf(recorded, flushed).completeOnTimeout(null, MAX_HOLD_MS, TimeUnit.MILLISECONDS)
-            .thenRun(() -> {
-                held.remove(recorded);
-                response.run();
-            });
-        scheduler.scheduleOnce("flush-log-starts", () -> {
-            logs.forEach(log -> log.observer().start().ifPresent(start -> start.flush()));
-            flushed.complete(null);
+    /**
+     * Sends a DeleteRecords response once its deletions are flushed, and no election can take them back. A partition
+     * for which that does not happen in time, or under this leader, gets a retriable error.
+     *
+     * @param results   the offsets to delete, and the parts of the response, which this may change
+     * @param timeoutMs what is left of the request's timeout
+     */
+    public void respond(Map<TopicPartition, DeleteRecordsPartitionStatus> results, long timeoutMs, Runnable response) {
+        List<CompletableFuture<Void>> outcomes = new ArrayList<>();
+        CompletableFuture<Void> flushed = flush(results.keySet());
+        results.forEach((name, status) -> {
+            DeleteRecordsPartitionResult result = status.responseStatus();
+            if (result.errorCode() == Errors.NONE.code() && status.requiredOffset() > 0) {
+                CompletableFuture<Errors> settled = settle(new Awaited(name, status.requiredOffset()));
+                outcomes.add(settled.thenCombine(flushed, (error, __) -> error)
+                    .completeOnTimeout(Errors.REQUEST_TIMED_OUT, Math.max(MIN_HOLD_MS, timeoutMs), MILLISECONDS)
+                    .whenComplete((error, failure) -> held.remove(settled))
+                    .thenAccept(error -> result.setErrorCode(error.code()).setLowWatermark(
+                        error == Errors.NONE ? result.lowWatermark() : DeleteRecordsResponse.INVALID_LOW_WATERMARK)));
+            }
         });
-        releaseRecorded();
-        if (!recorded.isDone()) {
+        if (releaseSettled()) {
             heartbeatNow.run();
         }
+        CompletableFuture.allOf(outcomes.toArray(CompletableFuture<?>[]::new)).thenRun(response);
+    }
+
+    private CompletableFuture<Void> flush(Collection<TopicPartition> names) {
+        List<LogStart> starts = names.stream().map(partitions).map(DeletionReporter::leaderLog).filter(Objects::nonNull)
+            .flatMap(log -> log.observer().start().stream()).toList();
+        return starts.isEmpty() ? CompletableFuture.completedFuture(null) : CompletableFuture.runAsync(
+            () -> starts.forEach(LogStart::flush), task -> scheduler.scheduleOnce("flush-log-starts", task));
+    }
+
+    private CompletableFuture<Errors> settle(Awaited deletion) {
+        UnifiedLog log = leaderLog(partitions.apply(deletion.name));
+        if (log == null) {
+            return CompletableFuture.completedFuture(Errors.NOT_LEADER_OR_FOLLOWER);
+        }
+        PartitionRegistration known = protectedPartition(log, metadata.get());
+        if (known != null) {
+            // After a retry at the next leader, the log start has not moved again. A report replaces the recorded
+            // deletion, so it must not be lower.
+            long recorded = Math.min(known.recovery.deleted().deletion().offset(), log.logStartOffset());
+            pending.merge(deletion.name, Math.max(deletion.offset, recorded), Math::max);
+        }
+        CompletableFuture<Errors> settled = new CompletableFuture<>();
+        held.put(settled, deletion);
+        return settled;
     }
 
     /** Adds the missed deletions to a heartbeat. They are repeated until the metadata has them. */
@@ -163,7 +196,7 @@ public final class DeletionReporter implements MetadataPublisher {
 
     @Override
     public void onMetadataUpdate(MetadataDelta delta, MetadataImage image, LoaderManifest manifest) {
-        releaseRecorded();
+        releaseSettled();
     }
 
     @Override
@@ -171,14 +204,26 @@ public final class DeletionReporter implements MetadataPublisher {
         // The interface declares an exception, which javac warns about.
     }
 
-    private void releaseRecorded() {
+    /** Returns true if a response is still waiting. */
+    private boolean releaseSettled() {
         MetadataImage image = metadata.get();
-        held.forEach((recorded, offsets) -> {
-            if (offsets.entrySet().stream().noneMatch(deleted ->
-                    spread(partitions.apply(deleted.getKey()), deleted.getValue(), image) == Spread.MISSED)) {
-                recorded.complete(null);
-            }
-        });
+        held.forEach((settled, deletion) -> outcome(deletion, image).ifPresent(settled::complete));
+        return held.keySet().stream().anyMatch(settled -> !settled.isDone());
+    }
+
+    private Optional<Errors> outcome(Awaited deletion, MetadataImage image) {
+        Partition partition = partitions.apply(deletion.name);
+        // Read first: it is also complete for a broker that has stopped leading.
+        boolean hasSpread = spread(partition, deletion.offset, image) == Spread.COMPLETE;
+        UnifiedLog log = leaderLog(partition);
+        PartitionRegistration known = log == null ? null : LocalLogs.partition(log, image);
+        if (known == null || deletion.offset > log.logStartOffset()) {
+            return Optional.of(Errors.NOT_LEADER_OR_FOLLOWER);
+        }
+        // Where the controller records nothing, every replica that may be elected has to fetch the deletion.
+        boolean isFinal = protectedPartition(log, image) != null ? hasSpread
+            : IntStream.of(known.elr).noneMatch(lacks(partition, deletion.offset));
+        return isFinal ? Optional.of(Errors.NONE) : Optional.empty();
     }
 
     private static UnifiedLog leaderLog(Partition partition) {
