@@ -481,6 +481,32 @@ tests:
               summary: Prometheus has metrics from the brokers but none from the controllers
               description: Offline partitions and a lost quorum raise no alert. Check that the controllers are running, and scrape them with the same job, cluster and namespace labels as the brokers.
               runbook_url: docs/operations/alerts.md#rackspancontrollermetricsmissing
+  - name: a1 gives up a replica, b1 briefly waits for a new leader epoch, and later a fetcher of c1 dies
+    interval: 1m
+    input_series:
+      - series: 'kafka_server_replicafetchermanager_failedpartitionscount{job="kafka", node="a1"}'
+        values: '1x4 0x5'
+      - series: 'kafka_server_replicafetchermanager_failedpartitionscount{job="kafka", node="b1"}'
+        values: '0x2 1 0x6'
+      - series: 'kafka_server_replicafetchermanager_deadthreadcount{job="kafka", node="c1"}'
+        values: '0x4 1x5'
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: RackspanReplicaFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka, node: a1}
+            exp_annotations:
+              summary: A broker has stopped copying replicas
+              description: A fetcher of broker a1 has given up after an error. Run kafka-racks.sh status.
+              runbook_url: docs/operations/alerts.md#rackspanreplicafailed
+      - eval_time: 9m
+        alertname: RackspanReplicaFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka, node: c1}
+            exp_annotations:
+              summary: A broker has stopped copying replicas
+              description: A fetcher of broker c1 has given up after an error. Run kafka-racks.sh status.
+              runbook_url: docs/operations/alerts.md#rackspanreplicafailed
   - name: a broker and a controller have a setting that is not enforced, then it is corrected
     interval: 1m
     input_series:

@@ -25,6 +25,7 @@ includeObjectNames:
   - "kafka.controller:type=ControllerStats,name=UncleanLeaderElectionsPerSec"
   - "kafka.server:type=ReplicaFetcherManager,name=MaxLag,*"
   - "kafka.server:type=ReplicaFetcherManager,name=FailedPartitionsCount,*"
+  - "kafka.server:type=ReplicaFetcherManager,name=DeadThreadCount,*"
   - "kafka.server:type=KafkaRequestHandlerPool,name=RequestHandlerAvgIdlePercent"
   - "kafka.network:type=SocketServer,name=NetworkProcessorAvgIdlePercent"
   - "kafka.network:type=RequestChannel,name=RequestQueueSize"
@@ -138,6 +139,10 @@ rules:
     labels: { clientid: "$1" }
   - pattern: kafka.server<type=ReplicaFetcherManager, name=FailedPartitionsCount, clientId=(\w+)><>Value
     name: kafka_server_replicafetchermanager_failedpartitionscount
+    type: GAUGE
+    labels: { clientid: "$1" }
+  - pattern: kafka.server<type=ReplicaFetcherManager, name=DeadThreadCount, clientId=(\w+)><>Value
+    name: kafka_server_replicafetchermanager_deadthreadcount
     type: GAUGE
     labels: { clientid: "$1" }
   - pattern: kafka.server<type=KafkaRequestHandlerPool, name=RequestHandlerAvgIdlePercent><>OneMinuteRate

@@ -255,6 +255,17 @@ groups:
             Acknowledged records may be lost. Find the partition in the log of the active controller, and check its
             data.
           runbook_url: docs/operations/alerts.md#rackspanuncleanelection
+      - alert: RackspanReplicaFailed
+        expr: |
+          kafka_server_replicafetchermanager_failedpartitionscount > 0
+          or kafka_server_replicafetchermanager_deadthreadcount > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: A broker has stopped copying replicas
+          description: >-
+            A fetcher of broker {{ $labels.node }} has given up after an error. Run kafka-racks.sh status.
+          runbook_url: docs/operations/alerts.md#rackspanreplicafailed
       - alert: RackspanLogDirectoryHung
         expr: kafka_log_LogManager_LogDirectoryHung > 0
         labels: {severity: critical}

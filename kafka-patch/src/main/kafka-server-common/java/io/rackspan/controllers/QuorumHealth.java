@@ -19,12 +19,14 @@ import java.util.TreeMap;
  * @param wrongAddresses by voter, why its address does not reach it
  * @param racks          the racks that controllers have reported
  * @param rivals         a sentence for each leader of another quorum
+ * @param allowsUnclean  true if the active controller's default allows unclean elections
  */
 public record QuorumHealth(List<Integer> voters, List<Integer> down, List<Integer> lagging, List<Integer> observers,
-                           SortedMap<Integer, String> wrongAddresses, Map<Integer, String> racks, List<String> rivals) {
+                           SortedMap<Integer, String> wrongAddresses, Map<Integer, String> racks, List<String> rivals,
+                           boolean allowsUnclean) {
 
     public static final QuorumHealth UNKNOWN =
-        new QuorumHealth(List.of(), List.of(), List.of(), List.of(), new TreeMap<>(), Map.of(), List.of());
+        new QuorumHealth(List.of(), List.of(), List.of(), List.of(), new TreeMap<>(), Map.of(), List.of(), false);
 
     /** Controllers fetch twice a second. */
     public static final long SILENT_MS = 5_000;
@@ -65,7 +67,7 @@ public record QuorumHealth(List<Integer> voters, List<Integer> down, List<Intege
             }
         }
         return new QuorumHealth(voters, sorted(down), sorted(lagging), sorted(observers), wrongAddresses, racks,
-            RivalLeaders.in(response));
+            RivalLeaders.in(response), UncleanDefault.isIn(response));
     }
 
     private static List<Integer> sorted(List<Integer> ids) {

@@ -27,13 +27,14 @@ import org.apache.kafka.raft.VoterSet;
 import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 import io.rackspan.controllers.ControllerRack;
 import io.rackspan.controllers.ControllerReport;
 import io.rackspan.controllers.QuorumHealth;
 import io.rackspan.controllers.RivalLeaders;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import io.rackspan.controllers.UncleanDefault;
 
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -112,6 +113,7 @@ public final class QuorumMonitor implements MetadataPublisher {
         ControllerReport.into(response, ids.stream()
             .map(id -> new ControllerReport(id, racks.getOrDefault(id, ""), wrong.getOrDefault(id, ""))).toList());
         RivalLeaders.into(response, rivals.found());
+        UncleanDefault.into(response, config.uncleanLeaderElectionEnable());
     }
 
     /** Fails if the request converts a static quorum while the address of a voter does not reach that voter. */

@@ -39,13 +39,16 @@ import io.rackspan.protocol.DescribedPartition;
 import io.rackspan.protocol.Racks;
 import io.rackspan.tools.DescribedDegrade;
 import io.rackspan.tools.UnenforcedNotes;
+import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.Reach;
+import io.rackspan.tools.racks.common.VoidingSettings;
 
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
@@ -92,6 +95,10 @@ public final class ClusterReader {
 
         public Set<TopicPartition> reassigning() {
             return targets.keySet();
+        }
+
+        public void warnOfUnenforced(Output output) {
+            unenforced.forEach(text -> output.warn("not-enforced", text));
         }
 
         public Snapshot with(Reach other) {
@@ -142,7 +149,7 @@ public final class ClusterReader {
         Config clusterDefaults = admin.describeConfigs(List.of(cluster)).all().get().get(cluster);
         List<String> unenforced = Stream.concat(configs.values().stream(), own.configs().stream())
             .flatMap(config -> UnenforcedNotes.of(config).stream()).distinct().sorted().toList();
-        Map<String, String> defaults = defaults(clusterDefaults, own.configs());
+        Map<String, String> defaults = defaults(clusterDefaults, own.configs(), connection.quorumHealth().allowsUnclean());
         if (UnversionedCluster.is(level, Stream.concat(Stream.of(defaults), topics.values().stream().map(Topic::own))))
             level = UnversionedCluster.LEVEL;
         QuorumInfo quorum = admin.describeMetadataQuorum().quorumInfo().get();
@@ -236,15 +243,18 @@ public final class ClusterReader {
      * The values for topics without their own. Where a setting may differ between brokers the strictest of what they have counts: the
      * leader is not known before it is elected. Settings of this distribution count from the cluster default only.
      */
-    private static Map<String, String> defaults(Config cluster, List<Config> brokers) {
+    private static Map<String, String> defaults(Config cluster, List<Config> brokers, boolean controllerAllowsUnclean) {
         Map<String, String> found = new HashMap<>(values(cluster, ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG));
         int minReplicas = !brokers.isEmpty() ? 1
             : Integer.parseInt(found.getOrDefault(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, "1").trim());
-        boolean unclean = Boolean.parseBoolean(found.get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG));
+        boolean unclean = controllerAllowsUnclean || Boolean.parseBoolean(found.get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG));
         for (Config config : brokers) {
             minReplicas = Math.max(minReplicas, Integer.parseInt(config.get(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG).value().trim()));
             unclean |= Boolean.parseBoolean(config.get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG).value().trim());
         }
+        for (String name : VoidingSettings.REPLICATION_FACTORS.values())
+            brokers.stream().map(config -> config.get(name)).filter(Objects::nonNull).mapToInt(entry -> Integer.parseInt(entry.value().trim())).min()
+                .ifPresent(lowest -> found.put(name, String.valueOf(lowest)));
         found.put(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, String.valueOf(minReplicas));
         found.put(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, String.valueOf(unclean));
         return Map.copyOf(found);

@@ -5,6 +5,7 @@ import io.rackspan.prediction.ClusterView;
 import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.RackNames;
 import io.rackspan.tools.racks.common.Report;
+import io.rackspan.tools.racks.common.VoidingSettings;
 import io.rackspan.tools.racks.inspect.AuditVerb.Request;
 import io.rackspan.tools.racks.inspect.AuditVerb.Result;
 import io.rackspan.tools.racks.move.PlacementAudit;
@@ -31,9 +32,9 @@ record AuditReport(ClusterView view, Request request, Result result, Output outp
     private static final int SIMILAR_SHOWN = 3;
     private static final int TOPICS_IN_COMMAND = 5;
 
-    void print() {
+    void print(VoidingSettings voiding) {
         Report report = new Report(output,
-            QuorumWarnings.defect(output).map(text -> text + " ").orElse("") + verdict());
+            QuorumWarnings.defect(output).map(text -> text + " ").orElse("") + voiding.verdict() + verdict());
         addCauses(report);
         for (Finding finding : output.isVerbose() ? result.findings() : worstOfEachPartition()) {
             String text = finding.text().replace(PlacementAudit.INTERNAL, "");
@@ -47,6 +48,7 @@ record AuditReport(ClusterView view, Request request, Result result, Output outp
                 + ". If a rack fails, their writes stop until you degrade them.");
         }
         WeakInternalTopics.in(view).addTo(report);
+        voiding.addTo(report);
         if (request.repair() != null) {
             addRepair(report);
         } else if (!result.findings().isEmpty()) {

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.inspect;
 
+import net.sourceforge.argparse4j.impl.Arguments;
+import net.sourceforge.argparse4j.inf.ArgumentParser;
+import net.sourceforge.argparse4j.inf.Namespace;
+
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.Verdict;
@@ -9,6 +13,8 @@ import io.rackspan.tools.racks.common.ReassignmentFile;
 import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.common.Summary;
 import io.rackspan.tools.racks.common.UsageException;
+import io.rackspan.tools.racks.common.VoidingSettings;
+import io.rackspan.tools.racks.connect.ClusterReader;
 import io.rackspan.tools.racks.connect.Invocation;
 import io.rackspan.tools.racks.connect.Verb;
 import io.rackspan.tools.racks.move.Goal;
@@ -22,10 +28,6 @@ import io.rackspan.tools.racks.move.PlannedMoves;
 import io.rackspan.tools.racks.move.Planner;
 import io.rackspan.tools.racks.move.SimilarRacks;
 import io.rackspan.tools.racks.move.SimilarRacks.Similar;
-
-import net.sourceforge.argparse4j.impl.Arguments;
-import net.sourceforge.argparse4j.inf.ArgumentParser;
-import net.sourceforge.argparse4j.inf.Namespace;
 
 import java.nio.file.Path;
 import java.util.Collection;
@@ -87,9 +89,11 @@ public final class AuditVerb implements Verb {
         if (file == null && (options.get("replication_factor") != null || options.get("max_partitions") != null)) {
             throw new UsageException("--replication-factor and --max-partitions need --repair FILE.");
         }
-        Inventory inventory = file == null ? Inventory.of(call.read()) : InventoryReader.read(call);
+        ClusterReader.Snapshot snapshot = call.snapshot();
+        Inventory inventory = file == null ? Inventory.of(call.located(snapshot.view())) : InventoryReader.read(call);
         ClusterView view = inventory.view();
         QuorumWarnings.read(call, view).addTo(call.output(), view, true);
+        snapshot.warnOfUnenforced(call.output());
         List<String> topics = call.selectedTopics(view).stream().map(Topic::name).toList();
         Scope scope = new Scope(topics, replicationFactor, maxPartitions);
         Path repair = file == null ? null : Path.of(file);
@@ -126,6 +130,9 @@ public final class AuditVerb implements Verb {
         Result result = new Result(findings, similar, inventory, plan, left);
         Verdict answer = Verdict.of(left.isEmpty() && similar.isEmpty() && plan.postponed().isEmpty()
             && QuorumWarnings.defect(output).isEmpty());
+        VoidingSettings voiding =
+            VoidingSettings.in(view, request.scope.topics().stream().map(view.topics()::get).toList());
+        answer = answer.and(voiding.answer());
         if (!view.elr()) { // Only then can brokers have their own min.insync.replicas.
             answer = output.confirm(answer, List.of());
         }
@@ -138,13 +145,14 @@ public final class AuditVerb implements Verb {
             document.put("similarRacks", similar);
             document.put("weakInternalTopics", WeakInternalTopics.in(view).topics());
             document.put("warnings", output.warnings());
+            voiding.addTo(document);
             if (request.repair != null) {
                 document.put("repair", repair(result));
                 document.put("postponed", plan.postponed());
             }
             output.json(document);
         } else {
-            new AuditReport(view, request, result, output).print();
+            new AuditReport(view, request, result, output).print(voiding);
         }
         return answer.exitCode();
     }

@@ -14,6 +14,7 @@ import io.rackspan.tools.racks.common.Impact;
 import io.rackspan.tools.racks.common.Outage;
 import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.Report;
+import io.rackspan.tools.racks.common.VoidingSettings;
 import io.rackspan.tools.racks.degrade.DegradeNeed;
 import io.rackspan.tools.racks.degrade.DegradeVerb;
 
@@ -63,6 +64,7 @@ final class StatusReport {
         topics.forEach(topic -> addElectableSets(report, topic));
         atEdge.forEach(topic -> report.finding("writes stop if one more rack fails", topic));
         addUnenforced(report, unenforced);
+        VoidingSettings.in(view, topics).addTo(report);
         addNotes(report, tolerated);
         // During an outage the report has no room for advice.
         if (isHealthy || output.isVerbose()) {
@@ -108,6 +110,9 @@ final class StatusReport {
             parts.add(degraded.size() + (degraded.size() == 1 ? " is" : " are") + " degraded");
         }
         transactions.clause().ifPresent(parts::add);
+        if (FailedReplicas.answer(output) == Verdict.NO) {
+            parts.add("replicas have stopped copying");
+        }
         return quorum + String.join("; ", parts) + ".";
     }
 

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.inspect;
 
+import org.apache.kafka.common.utils.Time;
+
+import net.sourceforge.argparse4j.inf.ArgumentParser;
+
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Settings;
@@ -17,14 +21,11 @@ import io.rackspan.tools.racks.common.Outage;
 import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.Summary;
 import io.rackspan.tools.racks.common.UsageException;
+import io.rackspan.tools.racks.common.VoidingSettings;
 import io.rackspan.tools.racks.connect.ClusterReader;
 import io.rackspan.tools.racks.connect.Invocation;
 import io.rackspan.tools.racks.connect.Verb;
 import io.rackspan.tools.racks.degrade.DegradeVerb;
-
-import org.apache.kafka.common.utils.Time;
-
-import net.sourceforge.argparse4j.inf.ArgumentParser;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -94,6 +95,7 @@ public final class StatusVerb implements Verb {
         ClusterView view = NodeWarnings.addKnownDisks(call, call.located(snapshot.view()));
         QuorumWarnings.read(call, view).addTo(call.output(), view, call.output().isJson());
         Collection<Topic> topics = call.selectedTopics(view);
+        FailedReplicas.read(call, view, topics).addTo(call.output());
         TransactionCluster cluster = new AdminTransactionCluster(call.admin(), call.connection().gateway().id(),
             snapshot.reach().silent(), TRANSACTIONS_TIMEOUT_MS);
         StuckTransactions transactions =
@@ -116,7 +118,7 @@ public final class StatusVerb implements Verb {
         List<Rows> found = topics.stream().map(topic -> rows(view, losses, topic)).toList();
         Verdict answer = found.stream().flatMap(rows -> rows.now().stream()).map(Prediction::fine).reduce(Quorum.after(view, Loss.NONE), Verdict::and)
             .and(Verdict.of(DiskWarnings.effectOnWrites(output).isEmpty() && QuorumWarnings.defect(output).isEmpty()));
-        answer = answer.and(transactions.answer()).and(NodeWarnings.areDisksKnown(output));
+        answer = answer.and(transactions.answer()).and(NodeWarnings.areDisksKnown(output)).and(FailedReplicas.answer(output));
         // A degraded topic accepts writes on either side of a cut.
         if (output.reach().splitsAnIsr(topics.stream().filter(topic -> DegradeVerb.of(topic) == null).toList())) {
             answer = output.confirm(answer, List.of());
@@ -127,6 +129,7 @@ public final class StatusVerb implements Verb {
             Map<String, Object> document = document(view, found, answer, all, quorum, unenforced);
             document.put("cutOffRacks", new Outage(view, topics, output.reach()).cutOffRacks());
             transactions.addTo(document);
+            VoidingSettings.in(view, topics).addTo(document);
             document.put("warnings", output.warnings());
             output.json(document);
         } else {

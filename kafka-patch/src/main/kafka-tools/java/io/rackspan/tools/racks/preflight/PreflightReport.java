@@ -15,6 +15,7 @@ import io.rackspan.prediction.Verdict;
 import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.common.Summary;
+import io.rackspan.tools.racks.common.VoidingSettings;
 import io.rackspan.tools.racks.connect.StockSettings;
 import io.rackspan.tools.racks.connect.StockSettings.Own;
 
@@ -35,6 +36,7 @@ public final class PreflightReport {
 
     private final List<Change> changes;
     private final Verdict writes;
+    private final VoidingSettings voiding;
     private final Output output;
     private final Map<String, Object> fields = new LinkedHashMap<>();
     private PlannedReserves reserves = PlannedReserves.NONE;
@@ -43,6 +45,8 @@ public final class PreflightReport {
     public PreflightReport(ClusterView view, ClusterView planned, Collection<Topic> topics, Output output) {
         this.changes = topics.stream().map(topic -> change(view, planned, topic)).toList();
         this.writes = changes.stream().map(Change::answer).reduce(Verdict.YES, Verdict::and);
+        this.voiding =
+            VoidingSettings.in(planned, topics.stream().map(topic -> planned.topics().get(topic.name())).toList());
         this.output = output;
     }
 
@@ -65,7 +69,8 @@ public final class PreflightReport {
     }
 
     public int printSettings() {
-        return print(writes, withTopics(new Report(output, effectOnWrites())));
+        return print(writes.and(voiding.answer()),
+            withTopics(new Report(output, voiding.verdict() + effectOnWrites())));
     }
 
     int printLevel(LevelCheck check, PlannedReserves planned) {
@@ -79,9 +84,9 @@ public final class PreflightReport {
             case NO -> "The controller would reject " + level + ".";
             case UNKNOWN -> "It is unknown whether the controller would accept " + level + ". " + effectOnWrites();
         };
-        Report report = withTopics(withCause(new Report(output, verdict), check.reasons));
+        Report report = withTopics(withCause(new Report(output, voiding.verdict() + verdict), check.reasons));
         reserves.addTo(report);
-        Verdict answer = writes.and(check.accepted).and(Verdict.of(reserves.full().isEmpty()));
+        Verdict answer = writes.and(check.accepted).and(Verdict.of(reserves.full().isEmpty())).and(voiding.answer());
         if (answer == Verdict.YES && check.from != check.to) {
             report.next("Change the level.", output.kafkaCommand("kafka-features.sh",
                 check.to > check.from ? "upgrade" : "downgrade", "--feature",
@@ -203,8 +208,11 @@ public final class PreflightReport {
             Map<String, Object> document = Output.document("preflight", answer);
             document.putAll(fields);
             document.put("topics", changes.stream().map(this::document).toList());
+            document.put("warnings", output.warnings());
+            voiding.addTo(document);
             output.json(document);
         } else {
+            voiding.addTo(report);
             report.print();
         }
         return answer.exitCode();

@@ -93,7 +93,11 @@ public final class PreflightVerb implements Verb {
             }
             return rollBack(call);
         }
-        ClusterView view = call.read();
+        ClusterReader.Snapshot snapshot = call.snapshot();
+        ClusterView view = call.located(snapshot.view());
+        if (!toStock) {
+            snapshot.warnOfUnenforced(call.output());
+        }
         ClusterView planned =
             call.withPlannedSettings(level == null ? view : PlannedSettings.atLevel(view, level.shortValue()));
         PreflightReport report = new PreflightReport(view, planned, call.selectedTopics(view), call.output());
