@@ -507,6 +507,9 @@ tests:
               summary: A broker has stopped copying replicas
               description: A fetcher of broker c1 has given up after an error. Run kafka-racks.sh status.
               runbook_url: docs/operations/alerts.md#rackspanreplicafailed
+      - eval_time: 6m
+        alertname: RackspanReplicaFailed
+        exp_alerts: []
   - name: a broker and a controller have a setting that is not enforced, then it is corrected
     interval: 1m
     input_series:
