@@ -90,6 +90,21 @@ final class MarkerSafetyTest {
         assertEquals(List.of(DATA), sentMarkers());
     }
 
+    /** Kafka stops reading when the leadership ends, so a later record can have completed that transaction. */
+    @Test
+    void coordinatorThatLostItsEpochWhileLoadingSendsNoMarkers() {
+        metadata.setLevel(0);
+        add(DATA);
+        replicate();
+        commit();
+        log.replicate(log.end());
+        log.elect(0, 0, 0);
+        coordinator.elect();
+        log.elect(0, 0, 0);
+        coordinator.loads.runAll();
+        assertEquals(List.of(), sentMarkers());
+    }
+
     @Test
     void heldMarkersOfAFormerEpochAreDropped() {
         add(DATA);

@@ -114,9 +114,12 @@ public class EarlyAppends {
         }
     }
 
-    /** Notes the last record of a transaction. Even below the high watermark, it may be in too few racks. */
+    /**
+     * Notes the last loaded record of a transaction. Even below the high watermark, it may be in too few racks. It may
+     * also be outdated, because Kafka stops reading when the leader epoch ends, and still uses what it has read.
+     */
     public void loaded(TopicPartition log, int coordinatorEpoch, TransactionMetadata transaction) {
-        if (racks.isOn() && !transaction.topicPartitions().isEmpty()) {
+        if (!transaction.topicPartitions().isEmpty()) {
             (transaction.state() == TransactionState.ONGOING ? applied : prepared)
                 .putIfAbsent(transaction, new Position(log, coordinatorEpoch, 0));
         }
