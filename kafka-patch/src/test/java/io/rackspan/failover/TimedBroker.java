@@ -9,6 +9,7 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
 import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.common.TopicIdPartition;
 import org.apache.kafka.server.util.MockScheduler;
 
 import io.rackspan.common.FailoverSettings;
@@ -42,6 +43,12 @@ final class TimedBroker implements AutoCloseable {
     /** True while its request queue and its listen backlog are full. */
     boolean isSwamped;
     long lastHeartbeatMs;
+    /** The topics with early writes; null for a build that does not report them. */
+    List<String> earlyTopics = List.of();
+    Set<TopicIdPartition> exposed = Set.of();
+    boolean isUnclean;
+    boolean wantsShutDown;
+    AckAnswer answer = AckAnswer.NONE;
 
     private final ContactReporter reporter;
     private final Time time;
@@ -82,8 +89,13 @@ final class TimedBroker implements AutoCloseable {
 
     BrokerHeartbeatRequestData heartbeat() {
         BrokerHeartbeatRequestData heartbeat = new BrokerHeartbeatRequestData().setBrokerId(id).setBrokerEpoch(epoch)
-            .setCurrentMetadataOffset(Long.MAX_VALUE).setWantFence(false);
+            .setCurrentMetadataOffset(Long.MAX_VALUE).setWantFence(false).setWantShutDown(wantsShutDown);
         reporter.addTo(heartbeat);
+        if (earlyTopics != null) {
+            boolean promises =
+                answer.wantsPromise() || earlyTopics.isEmpty() && !ContactReport.in(heartbeat).settings().isOff();
+            new AckReport(time.milliseconds(), promises, exposed, earlyTopics, isUnclean).into(heartbeat);
+        }
         return heartbeat;
     }
 

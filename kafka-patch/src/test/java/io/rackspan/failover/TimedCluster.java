@@ -46,6 +46,7 @@ final class TimedCluster implements AutoCloseable {
     List<BadDirectory> badDirectories = List.of();
     List<LowSpace> lowSpace = List.of();
     boolean controllerRuns = true;
+    SimulatedFailover failover;
     /** Sees each record when it is written. */
     Consumer<ApiMessageAndVersion> observer = record -> { };
 
@@ -53,7 +54,6 @@ final class TimedCluster implements AutoCloseable {
     private final List<ApiMessageAndVersion> log = new ArrayList<>();
     private final Map<Integer, TimedBroker> brokers = new TreeMap<>();
     private final Set<List<Integer>> cuts = new HashSet<>();
-    private SimulatedFailover failover;
 
     /** @param racks one letter for each broker, from broker 1 on */
     TimedCluster(int level, String racks, List<List<Integer>> assignments, Map<String, String> topicSettings) {
@@ -83,7 +83,7 @@ final class TimedCluster implements AutoCloseable {
 
     /** A controller that has seen no heartbeat becomes active. */
     void takeOver(FailoverSettings settings) {
-        failover = new SimulatedFailover(controller, settings, time);
+        failover = new SimulatedFailover(controller, settings, time, failover);
     }
 
     /** Starts a new incarnation of a broker after a clean shutdown. */
@@ -164,6 +164,7 @@ final class TimedCluster implements AutoCloseable {
                 badDirectories.stream().filter(bad -> bad.broker() == broker.id).toList()));
             controller.heartbeat(heartbeat);
             failover.received(heartbeat);
+            broker.answer = AckAnswer.in(heartbeat);
         }
         if (isConnected) {
             broker.read(log);

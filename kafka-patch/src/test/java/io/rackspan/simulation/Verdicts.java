@@ -10,11 +10,13 @@ import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 import io.rackspan.common.FailoverSettings;
+import io.rackspan.failover.AckReport;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.failover.EarlyFencing;
 
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 
@@ -43,6 +45,7 @@ final class Verdicts {
         }
         MockTime time = new MockTime(0, 0, 0);
         SimulatedFailover failover = new SimulatedFailover(world.controller, FailoverSettings.DEFAULT, time);
+        brokers.forEach(broker -> failover.promised(heartbeat(broker, brokers, isAccused, 0)));
         // An accused leader may be heard again after it lost its partitions, but before it is fenced.
         long endMs = (choice & 16) != 0 ? SILENCE_MS : SILENCE_MS + EarlyFencing.LEADER_DELAY_MS;
         for (int passed = 0; passed <= endMs; passed += (int) ContactReport.PERIOD_MS) {
@@ -77,6 +80,7 @@ final class Verdicts {
                 int ms = isAccused.test(other.id()) == isAccused.test(from.id()) ? 0 : silentMs;
                 return new ContactReport.Contact(other.id(), other.epoch(), ms, ms);
             }).toList()).into(heartbeat);
+        new AckReport(0, true, Set.of(), List.of(), false).into(heartbeat);
         return heartbeat;
     }
 }

@@ -9,9 +9,10 @@
  * leaders to replace.
  *
  * <p>These decisions affect only availability. Elections follow the ordinary rules, so a wrong decision moves a leader
- * without need but loses no record that was acknowledged with acks=all or acks=min.insync.replicas.
+ * without need but loses no replicated record. For the others, the controller acts only on the promise in an
+ * {@link io.rackspan.failover.AckReport}.
  *
- * <p>Nothing here is stored in the metadata log. All classes are used by the controller's event thread only, and all
+ * <p>Only those promises are stored in the metadata log. The controller uses all classes in its event thread, and all
  * times are milliseconds of a monotonic clock.
  */
 package io.rackspan.failover;

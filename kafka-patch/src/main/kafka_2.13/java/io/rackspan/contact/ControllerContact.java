@@ -14,6 +14,7 @@ public final class ControllerContact {
     private final Time time;
     private volatile long answeredMs = NEVER;
     private volatile long regainedMs = NEVER;
+    private volatile boolean isUncleanByDefault;
 
     public ControllerContact(Time time) {
         this.time = time;
@@ -25,6 +26,15 @@ public final class ControllerContact {
             regainedMs = nowMs;
         }
         answeredMs = nowMs;
+    }
+
+    public void setUncleanByDefault(boolean isUnclean) {
+        isUncleanByDefault = isUnclean;
+    }
+
+    /** True if the last answer said that topics without a value of their own may have unclean elections. */
+    public boolean isUncleanByDefault() {
+        return isUncleanByDefault;
     }
 
     /** 0 until the first answer. */

@@ -3,9 +3,12 @@ package org.apache.kafka.controller;
 
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.MockTime;
+import org.apache.kafka.timeline.SnapshotRegistry;
 
 import io.rackspan.common.FailoverSettings;
+import io.rackspan.failover.AckReport;
 import io.rackspan.failover.BadDirectory;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.failover.FailoverMetrics;
@@ -15,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -49,7 +53,8 @@ final class BadDisksTest {
         }).when(partitions).topicIds();
         failover = new EarlyFailover(
             new EarlyFailover.Managers(managers.features(), managers.cluster(), partitions, managers.configs()),
-            Map.of(), new FailoverMetrics(), time, step -> { });
+            Map.of(), new FailoverMetrics(), time, new RecordedPromises(new SnapshotRegistry(new LogContext())),
+            step -> { });
     }
 
     /** The first brokers report a hung disk for 20 s. Returns true if any broker is told to stop serving. */
@@ -60,6 +65,7 @@ final class BadDisksTest {
                 int id = healthy.brokerId();
                 BrokerHeartbeatRequestData heartbeat = healthy.duplicate();
                 new ContactReport(FailoverSettings.DEFAULT, List.of()).into(heartbeat);
+                new AckReport(0, true, Set.of(), List.of(), false).into(heartbeat);
                 isStopped |= failover.review(BadDirectory.into(heartbeat,
                     id <= brokers ? List.of(new BadDirectory(id, "/data", 60_000)) : List.of()));
             }

@@ -3,13 +3,18 @@ package org.apache.kafka.controller;
 
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
+import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.timeline.SnapshotRegistry;
 
 import io.rackspan.common.FailoverConfigs;
 import io.rackspan.common.FailoverSettings;
 import io.rackspan.failover.FailoverMetrics;
+import io.rackspan.failover.HeldFailover;
 
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.function.Supplier;
@@ -22,13 +27,22 @@ public final class SimulatedFailover {
     private final EarlyFailover failover;
 
     public SimulatedFailover(SimulatedController controller, FailoverSettings settings, Time time) {
+        this(controller, settings, time, null);
+    }
+
+    /** @param predecessor the controller whose records this one has read, or null if it started from a snapshot */
+    public SimulatedFailover(SimulatedController controller, FailoverSettings settings, Time time,
+                             SimulatedFailover predecessor) {
+        RecordedPromises promises = predecessor != null ? predecessor.failover.promises()
+            : new RecordedPromises(new SnapshotRegistry(new LogContext()));
         SimulatedManagers managers = controller.managers;
         Map<String, Object> properties = Map.of(FailoverConfigs.FENCING_ENABLE, settings.fencesEarly(),
             FailoverConfigs.HANDOVER_ENABLE, settings.handsOver(),
             FailoverConfigs.FENCING_TIMEOUT_MS, settings.timeoutMs());
         this.controller = controller;
         this.failover = new EarlyFailover(new EarlyFailover.Managers(managers.features(), managers.cluster(),
-            managers.replication(), managers.configs()), properties, new FailoverMetrics(), time, events::add);
+            managers.replication(), managers.configs()), properties, new FailoverMetrics(), time, promises,
+            events::add);
     }
 
     /** An operator requests the election of the preferred replica. */
@@ -43,9 +57,25 @@ public final class SimulatedFailover {
         failover.review(heartbeat);
     }
 
+    /** Runs Kafka's balancing of leaders once. Returns true if it wants to run again at once. */
+    public boolean balance() {
+        return controller.commit(failover.planned().balance());
+    }
+
+    public HeldFailover held() {
+        return HeldFailover.in(failover.withHolds(new ListPartitionReassignmentsResponseData()));
+    }
+
+    /** Takes note of a heartbeat's promise only. */
+    public void promised(BrokerHeartbeatRequestData heartbeat) {
+        failover.holds().received(heartbeat);
+    }
+
     /** Hands over the report in a heartbeat, and commits what follows from it. */
     public void received(BrokerHeartbeatRequestData heartbeat) {
         failover.received(heartbeat);
+        failover.holds().answer(heartbeat, ControllerResult.of(List.of(), null), 0).records()
+            .forEach(noOp -> failover.promises().replay(noOp.message()));
         while (!events.isEmpty()) {
             controller.commit(events.remove().get());
         }

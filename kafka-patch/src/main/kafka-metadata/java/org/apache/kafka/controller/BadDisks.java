@@ -38,16 +38,18 @@ final class BadDisks {
     private final EarlyFailover.Managers managers;
     private final DiskReports reports;
     private final EarlyFencing limits;
+    private final FailoverHolds holds;
     private final SearchBudget budget;
     private final EarlyFailover.Submit submit;
     private final LeaderMoves moves;
     private final Map<Integer, Decision> decisions = new HashMap<>();
 
-    BadDisks(EarlyFailover.Managers managers, DiskReports reports, EarlyFencing limits, SearchBudget budget,
-             EarlyFailover.Submit submit) {
+    BadDisks(EarlyFailover.Managers managers, DiskReports reports, EarlyFencing limits, FailoverHolds holds,
+             SearchBudget budget, EarlyFailover.Submit submit) {
         this.managers = managers;
         this.reports = reports;
         this.limits = limits;
+        this.holds = holds;
         this.budget = budget;
         this.submit = submit;
         this.moves = new LeaderMoves(managers.partitions());
@@ -77,15 +79,11 @@ final class BadDisks {
         if (decision == null || decision.brokerEpoch != heartbeat.brokerEpoch()) {
             return !budget.isSpent(nowMs) && tryBegin(heartbeat, hung, hungMs, nowMs);
         }
-        if (risksUncleanElection(broker)) {
+        if (!holds.allowsFencing(broker)) {
             return false;
         }
         heartbeat.setWantFence(heartbeat.wantFence() || nowMs - decision.atMs >= FailoverTimes.HUNG_LISTED_MS);
         return true;
-    }
-
-    private boolean risksUncleanElection(int broker) {
-        return moves.risksUncleanElection(broker, List.of(broker), managers.configs());
     }
 
     /** Moves the broker's leaders if fencing it helps and is allowed. */
@@ -93,14 +91,14 @@ final class BadDisks {
         int broker = heartbeat.brokerId();
         IntPredicate works = replica -> reports.hasWorkedFor(replica, hungMs);
         String rack = managers.brokers().brokerRegistrations().get(broker).rack().orElse(Racks.UNNAMED);
-        if (risksUncleanElection(broker) || !helpsWrites(broker, works)
+        if (!holds.allowsFencing(broker) || !helpsWrites(broker, works)
                 || !limits.tryBegin(broker, heartbeat.brokerEpoch(), rack, nowMs)) {
             budget.foundNothing(nowMs);
             return false;
         }
         LOG.warn("Broker {} completes no append in {}. Fencing it until its disk responds.", broker, hung);
         decisions.put(broker, new Decision(heartbeat.brokerEpoch(), nowMs));
-        submit.accept(() -> ControllerResult.of(moves.ledBy(broker).stream()
+        submit.accept(() -> ControllerResult.of(moves.ledBy(broker).stream().filter(id -> holds.allowsFailover(broker))
             .flatMap(id -> moves.move(id, List.of(broker), works).stream()).toList(), null));
         return true;
     }

@@ -3,6 +3,7 @@ package org.apache.kafka.controller;
 
 import org.apache.kafka.server.common.TopicIdPartition;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
@@ -25,7 +26,7 @@ import java.util.function.Supplier;
 /**
  * Acts on the contact reports in heartbeats: it fences {@link SilentBrokers} and replaces {@link IsolatedLeaders}. Only
  * a report of silence causes any work. It also passes the reports on disks to {@link BadDisks} and {@link FullDisks}.
- * Used by the controller's event thread.
+ * {@link FailoverHolds} limits all of them. Used by the controller's event thread.
  */
 final class EarlyFailover {
 
@@ -37,8 +38,8 @@ final class EarlyFailover {
     interface Submit extends Consumer<Supplier<ControllerResult<Void>>> { }
 
     /** What has been learned since this controller became active. Kafka creates the heartbeat manager then. */
-    private record Term(BrokerHeartbeatManager heartbeats, Witnesses witnesses, SilentBrokers silent,
-                        IsolatedLeaders isolated, BadDisks hung, FullDisks full) { }
+    private record Term(BrokerHeartbeatManager heartbeats, Witnesses witnesses, FailoverHolds holds,
+                        SilentBrokers silent, IsolatedLeaders isolated, BadDisks hung, FullDisks full) { }
 
     private final Managers managers;
     private final Map<String, ?> serverProperties;
@@ -47,10 +48,12 @@ final class EarlyFailover {
     private final Submit submit;
     private final DiskReports disks;
     private final SearchBudget budget;
-    private Term term;
+    private final RecordedPromises promises;
+    private final PlannedElections planned;
+    private volatile Term term;
 
     EarlyFailover(Managers managers, Map<String, ?> serverProperties, FailoverMetrics metrics, Time time,
-                  Submit submit) {
+                  RecordedPromises promises, Submit submit) {
         this.managers = managers;
         this.serverProperties = serverProperties;
         this.metrics = metrics;
@@ -58,6 +61,26 @@ final class EarlyFailover {
         this.submit = submit;
         this.disks = new DiskReports(time);
         this.budget = new SearchBudget(time);
+        this.promises = promises;
+        this.planned = new PlannedElections(managers.partitions, this::holds, time);
+    }
+
+    RecordedPromises promises() {
+        return promises;
+    }
+
+    FailoverHolds holds() {
+        return term().holds;
+    }
+
+    PlannedElections planned() {
+        return planned;
+    }
+
+    /** See {@link FailoverHolds#into}. Any thread may call it. */
+    <T extends Message> T withHolds(T response) {
+        Term known = term;
+        return known == null ? response : known.holds.into(response);
     }
 
     DiskReports disks() {
@@ -68,6 +91,8 @@ final class EarlyFailover {
     boolean review(BrokerHeartbeatRequestData heartbeat) {
         managers.brokers.checkBrokerEpoch(heartbeat.brokerId(), heartbeat.brokerEpoch());
         disks.received(heartbeat);
+        holds().received(heartbeat);
+        planned.review(heartbeat);
         term().full.review(heartbeat.brokerId(), time.hiResClockMs());
         return term().hung.review(heartbeat, this::settings, time.hiResClockMs());
     }
@@ -123,11 +148,12 @@ final class EarlyFailover {
         BrokerHeartbeatManager heartbeats = managers.brokers.heartbeatManager();
         if (term == null || term.heartbeats != heartbeats) {
             EarlyFencing fencing = new EarlyFencing();
-            term = new Term(heartbeats, new Witnesses(),
-                new SilentBrokers(fencing, managers, metrics::fenced),
-                new IsolatedLeaders(managers.partitions, metrics::handedOver),
-                new BadDisks(managers, disks, fencing, new SearchBudget(time), submit),
-                new FullDisks(managers.partitions, disks, submit));
+            FailoverHolds holds = new FailoverHolds(managers, promises, time);
+            term = new Term(heartbeats, new Witnesses(), holds,
+                new SilentBrokers(fencing, holds, managers, metrics::fenced),
+                new IsolatedLeaders(managers.partitions, holds, metrics::handedOver),
+                new BadDisks(managers, disks, fencing, holds, new SearchBudget(time), submit),
+                new FullDisks(managers.partitions, disks, holds, submit));
         }
         return term;
     }

@@ -28,10 +28,12 @@ final class IsolatedLeaders {
 
     private final Isolation isolation = new Isolation();
     private final LeaderMoves moves;
+    private final FailoverHolds holds;
     private final IntConsumer onMoved;
 
-    IsolatedLeaders(ReplicationControlManager partitions, IntConsumer onMoved) {
+    IsolatedLeaders(ReplicationControlManager partitions, FailoverHolds holds, IntConsumer onMoved) {
         this.moves = new LeaderMoves(partitions);
+        this.holds = holds;
         this.onMoved = onMoved;
     }
 
@@ -39,8 +41,8 @@ final class IsolatedLeaders {
     List<ApiMessageAndVersion> step(Reachability view, long nowMs) {
         List<ApiMessageAndVersion> records = new ArrayList<>();
         for (int leader : isolation.leadersToReview(view, nowMs)) {
-            List<ApiMessageAndVersion> moved =
-                moves.ledBy(leader).stream().flatMap(id -> handOver(id, view).stream()).toList();
+            List<ApiMessageAndVersion> moved = !holds.allowsFailover(leader) ? List.of()
+                : moves.ledBy(leader).stream().flatMap(id -> handOver(id, view).stream()).toList();
             if (!moved.isEmpty()) {
                 LOG.warn("Broker {} in rack {} is running, but too few replicas can reach it. Moving the leadership of "
                     + "{} partition(s) to other racks.", leader, view.rack(leader), moved.size());
@@ -53,7 +55,7 @@ final class IsolatedLeaders {
 
     private Optional<ApiMessageAndVersion> handOver(TopicIdPartition id, Reachability view) {
         String topic = moves.partitions().getTopic(id.topicId()).name();
-        if (!moves.failsOverEarly(topic)) {
+        if (!moves.failsOverEarly(topic) || holds.isUnclean(topic)) {
             return Optional.empty();
         }
         PartitionRegistration partition = moves.partitions().getPartition(id.topicId(), id.partitionId());

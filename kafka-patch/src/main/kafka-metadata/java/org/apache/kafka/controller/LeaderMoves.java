@@ -41,13 +41,6 @@ record LeaderMoves(ReplicationControlManager partitions) {
             .build().filter(change -> isCleanElection((PartitionChangeRecord) change.message()));
     }
 
-    /** A broker that has only paused must not lose records to an unclean election that its session would prevent. */
-    boolean risksUncleanElection(int broker, List<Integer> leaving, ConfigurationControlManager configs) {
-        return ledBy(broker).stream()
-            .filter(id -> configs.uncleanLeaderElectionEnabledForTopic(partitions.getTopic(id.topicId()).name()))
-            .anyMatch(id -> move(id, leaving, replica -> true).isEmpty());
-    }
-
     boolean failsOverEarly(String topic) {
         RecoveryRules rules = partitions.recovery(topic).rules();
         return Rule.EARLY_FAILOVER.applies(rules.level(), rules.declaredRacks() > 1, true);

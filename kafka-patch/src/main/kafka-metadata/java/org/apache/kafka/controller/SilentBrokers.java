@@ -26,12 +26,14 @@ final class SilentBrokers {
     private static final Logger LOG = LoggerFactory.getLogger(SilentBrokers.class);
 
     private final EarlyFencing fencing;
+    private final FailoverHolds holds;
     private final EarlyFailover.Managers managers;
     private final LeaderMoves moves;
     private final Runnable onDecision;
 
-    SilentBrokers(EarlyFencing fencing, EarlyFailover.Managers managers, Runnable onDecision) {
+    SilentBrokers(EarlyFencing fencing, FailoverHolds holds, EarlyFailover.Managers managers, Runnable onDecision) {
         this.fencing = fencing;
+        this.holds = holds;
         this.managers = managers;
         this.moves = new LeaderMoves(managers.partitions());
         this.onDecision = onDecision;
@@ -39,12 +41,10 @@ final class SilentBrokers {
 
     /** The records of the next step, which must be applied before the one after it. Empty if nothing is to be done. */
     List<ApiMessageAndVersion> step(Reachability view, long nowMs) {
-        List<Integer> candidates = fencing.candidates(view, nowMs);
+        List<Integer> candidates = fencing.candidates(view, nowMs).stream().filter(holds::allowsFencing).toList();
         boolean helps = candidates.stream().anyMatch(broker -> helpsWrites(broker, view))
             || isSiteLost(candidates, view) && candidates.stream().anyMatch(broker -> helpsReads(broker, view, nowMs));
-        List<Integer> silent = helps
-            ? candidates.stream().filter(broker -> !moves.risksUncleanElection(broker, candidates, managers.configs()))
-                .toList() : List.of();
+        List<Integer> silent = helps ? candidates : List.of();
         List<ApiMessageAndVersion> records = new ArrayList<>();
         for (int broker : silent) {
             List<TopicIdPartition> led = moves.ledBy(broker);

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.failover;
+
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.server.common.TopicIdPartition;
+
+import io.rackspan.protocol.TaggedField;
+
+import java.util.List;
+import java.util.Set;
+
+/**
+ * What a broker could lose if its leaders moved. An <em>early</em> write is one that succeeds before it is replicated.
+ * The report travels in a tagged field of the heartbeat, with all components in their order.
+ *
+ * @param sequence  grows with each heartbeat of the process, so that a delayed one cannot renew a promise
+ * @param promises  true if the broker acknowledges no write early until a later report has its {@link AckAnswer}
+ * @param exposed   with a promise, the partitions that have early writes above the high watermark
+ * @param topics    the topics with such or with recent early writes, up to {@link #MAX_TOPICS}
+ * @param isUnclean the broker's own default of unclean.leader.election.enable
+ */
+public record AckReport(long sequence, boolean promises, Set<TopicIdPartition> exposed, List<String> topics,
+                        boolean isUnclean) {
+
+    public static final int MAX_TOPICS = 10;
+
+    /** Stands for a heartbeat without the field, which promises nothing. */
+    public static final AckReport NONE = new AckReport(-1, false, Set.of(), List.of(), false);
+
+    private static final TaggedField FIELD = new TaggedField(10_050);
+
+    public static AckReport in(BrokerHeartbeatRequestData heartbeat) {
+        return FIELD.read(heartbeat, NONE, in -> new AckReport(in.readLong(), in.readBoolean(),
+            Set.copyOf(TaggedField.readList(in, each ->
+                new TopicIdPartition(new Uuid(each.readLong(), each.readLong()), each.readInt()))),
+            TaggedField.readList(in, each -> each.readUTF()), in.readBoolean()));
+    }
+
+    public void into(BrokerHeartbeatRequestData heartbeat) {
+        FIELD.write(heartbeat, this, (report, out) -> {
+            out.writeLong(sequence);
+            out.writeBoolean(promises);
+            TaggedField.writeList(out, List.copyOf(exposed), (id, to) -> {
+                to.writeLong(id.topicId().getMostSignificantBits());
+                to.writeLong(id.topicId().getLeastSignificantBits());
+                to.writeInt(id.partitionId());
+            });
+            TaggedField.writeList(out, topics, (topic, to) -> to.writeUTF(topic));
+            out.writeBoolean(isUnclean);
+        });
+    }
+
+    /** True if the broker may lose its leaders without notice. */
+    public boolean allowsFailover() {
+        return promises && topics.isEmpty();
+    }
+
+    /** True if a move of this leader loses no acknowledged record. */
+    public boolean allowsMove(TopicIdPartition partition) {
+        return promises && !exposed.contains(partition);
+    }
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package org.apache.kafka.controller;
+
+import org.apache.kafka.common.config.TopicConfig;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.protocol.Message;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.metadata.BrokerRegistration;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.common.TopicIdPartition;
+
+import io.rackspan.failover.AckAnswer;
+import io.rackspan.failover.AckReport;
+import io.rackspan.failover.ContactReport;
+import io.rackspan.failover.HeldFailover;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/**
+ * Holds back the actions that could lose a record which Kafka keeps. A leader moves only while its broker's
+ * {@link AckReport} promises that nothing is lost, and no replica leaves early where elections may be unclean.
+ *
+ * <p>It lasts as long as one controller is active. Used by the event thread, except that any may call {@link #into}.
+ */
+final class FailoverHolds {
+
+    /** A broker that has sent no heartbeat for this time no longer counts for tools and defaults. */
+    private static final long CURRENT_MS = 30_000;
+
+    /** The promises are recorded again at this interval, for controllers that have started from a snapshot. */
+    private static final long RECORD_MS = 10_000;
+
+    /** How long a request for a promise outlasts its last repetition. */
+    private static final long REQUEST_MS = 1500;
+
+    /** @param isWatched true if the broker takes part in early failover */
+    private record Received(long brokerEpoch, long sequence, long atMs, AckReport report, boolean isWatched) {
+
+        boolean isHeld() {
+            return report == AckReport.NONE ? isWatched : !report.topics().isEmpty();
+        }
+    }
+
+    private final EarlyFailover.Managers managers;
+    private final RecordedPromises recorded;
+    private final Time time;
+    private final Map<Integer, Received> reports = new ConcurrentSkipListMap<>();
+    private final Set<Integer> toAsk = new HashSet<>();
+    private final Map<Integer, Long> askedUntilMs = new HashMap<>();
+    private Long recordedMs;
+    private volatile boolean isUncleanByDefault;
+
+    FailoverHolds(EarlyFailover.Managers managers, RecordedPromises recorded, Time time) {
+        this.managers = managers;
+        this.recorded = recorded;
+        this.time = time;
+    }
+
+    void received(BrokerHeartbeatRequestData heartbeat) {
+        AckReport report = AckReport.in(heartbeat);
+        Received before = reports.get(heartbeat.brokerId());
+        long latest = before == null || before.brokerEpoch != heartbeat.brokerEpoch() ? -1 : before.sequence;
+        if (report == AckReport.NONE || report.sequence() >= latest) {
+            reports.put(heartbeat.brokerId(), new Received(heartbeat.brokerEpoch(), Math.max(latest, report.sequence()),
+                time.hiResClockMs(), report, !ContactReport.in(heartbeat).settings().isOff()));
+        }
+        isUncleanByDefault = managers.configs().uncleanLeaderElectionEnabledForTopic("")
+            || current().stream().anyMatch(each -> each.getValue().report.isUnclean());
+    }
+
+    /**
+     * Leaves the {@link AckAnswer} in the heartbeat. The end of a promise is added to the result's records, so it is
+     * committed before the broker gets the answer.
+     *
+     * @param offset that of the last record that this controller has written
+     */
+    <T> ControllerResult<T> answer(BrokerHeartbeatRequestData heartbeat, ControllerResult<T> result, long offset) {
+        int id = heartbeat.brokerId();
+        long nowMs = time.hiResClockMs();
+        boolean hasReport = AckReport.in(heartbeat) != AckReport.NONE;
+        if (toAsk.remove(id)) {
+            askedUntilMs.put(id, nowMs + REQUEST_MS);
+        }
+        if (hasReport) {
+            new AckAnswer(offset, nowMs < askedUntilMs.getOrDefault(id, nowMs), isUncleanByDefault).into(heartbeat);
+        }
+        boolean allows = allowsFailover(id);
+        // Other controllers may remember promises that this one has never seen.
+        boolean isDue = recordedMs == null ? hasReport : allows && nowMs - recordedMs >= RECORD_MS;
+        if (!isDue && allows == recorded.contains(new BrokerIdAndEpoch(id, heartbeat.brokerEpoch()))) {
+            return result;
+        }
+        recordedMs = nowMs;
+        List<ApiMessageAndVersion> records = new ArrayList<>(result.records());
+        records.add(RecordedPromises.record(managers.brokers().brokerRegistrations().values().stream()
+            .filter(broker -> allowsFailover(broker.id()))
+            .map(broker -> new BrokerIdAndEpoch(broker.id(), broker.epoch())).toList()));
+        return new ControllerResult<>(records, result.response(), result.isAtomic());
+    }
+
+    /** True if the broker's leaders may move without notice. */
+    boolean allowsFailover(int id) {
+        BrokerRegistration broker = managers.brokers().registration(id);
+        Received last = reports.get(id);
+        return broker != null && (last != null && last.brokerEpoch == broker.epoch() ? last.report.allowsFailover()
+            : recorded.contains(new BrokerIdAndEpoch(id, broker.epoch())));
+    }
+
+    /** True if the broker may also leave all its ISRs. */
+    boolean allowsFencing(int broker) {
+        return allowsFailover(broker)
+            && !new LeaderMoves(managers.partitions()).hasReplica(broker, this::isUnclean, (topic, partition) -> true);
+    }
+
+    /** True if a replica of the topic that has left the ISR could be elected, by this controller or a later one. */
+    boolean isUnclean(String topic) {
+        String own = managers.configs().currentTopicConfig(topic).get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG);
+        return own == null ? isUncleanByDefault : Boolean.parseBoolean(own.trim());
+    }
+
+    boolean hasEarlyWrites(int broker) {
+        return !report(broker).topics().isEmpty();
+    }
+
+    /** True if the leader can move now without a loss. The broker is asked to make it so, or to keep it so. */
+    boolean prepareMove(int leader, TopicIdPartition partition) {
+        toAsk.add(leader);
+        return report(leader).allowsMove(partition);
+    }
+
+    /** Adds the {@link HeldFailover} to a response, and returns it. */
+    <T extends Message> T into(T response) {
+        List<HeldFailover.Broker> held = current().stream().filter(each -> each.getValue().isHeld())
+            .map(each -> new HeldFailover.Broker(each.getKey(), each.getValue().report.topics())).toList();
+        boolean isEnabled = current().stream().anyMatch(each -> each.getValue().isWatched);
+        return new HeldFailover(held, isEnabled, isEnabled && isUncleanByDefault).into(response);
+    }
+
+    private AckReport report(int id) {
+        BrokerRegistration broker = managers.brokers().registration(id);
+        Received last = reports.get(id);
+        return broker != null && last != null && last.brokerEpoch == broker.epoch() ? last.report : AckReport.NONE;
+    }
+
+    private List<Map.Entry<Integer, Received>> current() {
+        long nowMs = time.hiResClockMs();
+        return reports.entrySet().stream().filter(each -> nowMs - each.getValue().atMs < CURRENT_MS).toList();
+    }
+}
