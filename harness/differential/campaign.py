@@ -85,7 +85,8 @@ def run_campaign(
     builds = build_of(candidate), build_of(baseline)
     campaign = Campaign(draws[0].seed, *builds, len(draws), [], control or Control(), settings_of(baseline))
     # Each draw reads the whole metadata log, which many partitions make long.
-    ordered = sorted(draws, key=lambda draw: max(draw.partitions, 12))
+    # Weak writes hold early failover back, acks=0 for minutes, which would hide its false alarms in later draws.
+    ordered = sorted(draws, key=lambda d: ("0" in d.weak_acks, "1" in d.weak_acks, max(d.partitions, 12)))
     limits = limits_of(candidate, baseline)
     with CheckerProcess(out) as checker:
         campaign.write(out)

@@ -27,7 +27,11 @@ OUTAGE, LINKS = "pause during an outage", "links return in turn"
 SHARED_PAUSE, LEADER_PAUSE = "nodes resume in turn", "leader pause"
 CONTROLLER_PAUSE, CONTROLLER_CRASH = "controller pause", "controller crash"
 EVENTS = (OUTAGE, LINKS, SHARED_PAUSE, LEADER_PAUSE, CONTROLLER_PAUSE, CONTROLLER_CRASH)
-OPERATIONS = (RESTART, *_SHORT, *EVENTS)
+# Producers that do not wait for replication, and the faults of their leader that stock Kafka survives without a loss.
+WEAK_ACKS = {"acks=1": "1", "acks=0": "0"}
+SHORT_CUT, LONG_PAUSE = "short cut", "long leader pause"
+SILENCES = (SHORT_CUT, LONG_PAUSE)
+OPERATIONS = (RESTART, *_SHORT, *EVENTS, *SILENCES)
 # Records and bytes per second. Stock Kafka replicates a steady load over 100 ms with room to catch up.
 _MOST = {"trickle": (5, 400_000), "steady": (500, 400_000), "saturating": (3000, 100_000_000)}
 
@@ -61,6 +65,11 @@ class Draw:
     def is_tuned(self) -> bool:
         return self.client.endswith("tuned")
 
+    @property
+    def weak_acks(self) -> list[str]:
+        """The values of acks of the further producers that do not wait for replication."""
+        return [acks for extra, acks in WEAK_ACKS.items() if extra in self.extras]
+
     def topic(self, role: str = "main") -> str:
         return f"draw-{self.number}-{role}"
 
@@ -93,7 +102,7 @@ def _block(seed: int, block: int) -> list[Draw]:
     while True:
         draws = _deal(rng, seed, block * BLOCK + 1)
         if all(_suits(name, draw) for draw in draws for name in draw.operations):
-            return _with_events(rng, draws)
+            return _with_weak_acks(rng, _with_events(rng, draws))
 
 
 def _suits(operation: str, draw: Draw) -> bool:
@@ -115,6 +124,19 @@ def _with_events(rng: random.Random, draws: list[Draw]) -> list[Draw]:
         for draw in [draw for draw in free if draw not in events and _suits(event, draw)][:2]:
             events[draw] = event
     return [replace(draw, operations=(*draw.operations, events[draw])) if draw in events else draw for draw in draws]
+
+
+def _with_weak_acks(rng: random.Random, draws: list[Draw]) -> list[Draw]:
+    """Each weak mode meets each silence, in draws without an election or an event, and of a lighter load if possible."""
+    taken = {RESTART, MOVES, *EVENTS}
+    free = [draw for draw in draws if draw.operations and taken.isdisjoint(draw.operations)]
+    rng.shuffle(free)
+    free.sort(key=lambda draw: draw.saturates)
+    changed = {
+        draw: replace(draw, extras=(*draw.extras, extra), operations=(*draw.operations, silence))
+        for draw, (extra, silence) in zip(free, product(WEAK_ACKS, SILENCES), strict=False)
+    }
+    return [changed.get(draw, draw) for draw in draws]
 
 
 def _deal(rng: random.Random, seed: int, first: int) -> list[Draw]:

@@ -117,6 +117,7 @@ def margins(draw: Draw, noise: Noise | None = None) -> dict[str, Margin]:
     shrunk = timed[_UNDER_REPLICATED]
     return {
         "lost records": Margin(0, 0),
+        "lost unreplicated records": Margin(1, 0),  # those that the producer's acks allow to be lost
         "other anomalies": Margin(0, 0),
         "failed records": Margin(1, 0),
         # In stock Kafka, an election may or may not catch one request at each of the three leaders.

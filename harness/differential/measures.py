@@ -36,6 +36,7 @@ def measure(run: Path, draw: Draw, verdict: Mapping[str, Any]) -> Figures:
     figures = {
         "acknowledged records": verdict["totals"]["acknowledged"],
         "lost records": sum(counts.get(kind, 0) for kind in _LOST) + compaction.get("lost", 0),
+        "lost unreplicated records": sum(verdict["allowed"].get(kind, 0) for kind in _LOST),
         "other anomalies": sum(count for kind, count in counts.items() if kind not in _LOST),
         "failed records": failed + compaction.get("failed", 0),
         "duplicated records": duplicated,

@@ -27,6 +27,7 @@ from harness.run_folder.run_folder import RunFolder
 
 # A broker that returns after the others counts as paused, and so does one whose TCP connections are still backing off.
 PAUSE_COUNTS = {draws.PAUSES: 3, draws.THROTTLE: 1, draws.LEADER_PAUSE: 1, draws.SHARED_PAUSE: 2, draws.LINKS: 2}
+PAUSE_COUNTS |= {draws.LONG_PAUSE: 2, draws.SHORT_CUT: 4}
 ELECTION_COUNTS = {draws.MOVES: 4, draws.RESTART: 3, draws.OUTAGE: 1}
 _DISTURBED, _LEADER = "c1", "a1"
 _PAUSE_SECONDS = 0.7
@@ -128,6 +129,18 @@ def _pause_repeatedly(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None
 def _pause_leader(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
     _pause_node(cluster, _LEADER)
     pause(_SETTLE_SECONDS)
+
+
+def _pause_leader_for_long(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
+    _pause_node(cluster, _LEADER, _SHARED_SECONDS)
+    pause(_SETTLE_SECONDS)
+
+
+def _cut_leader_off(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
+    """Its clients still reach it."""
+    with cut(cluster, "a", events=run):
+        pause(_SHARED_SECONDS)
+    pause(HOLD_SECONDS)
 
 
 def _pause_controller(cluster: KafkaCluster, draw: Draw, run: RunFolder) -> None:
@@ -232,4 +245,6 @@ ACTIONS: dict[str, Callable[[KafkaCluster, Draw, RunFolder], None]] = {
     draws.LEADER_PAUSE: _pause_leader,
     draws.CONTROLLER_PAUSE: _pause_controller,
     draws.CONTROLLER_CRASH: _crash_controller,
+    draws.LONG_PAUSE: _pause_leader_for_long,
+    draws.SHORT_CUT: _cut_leader_off,
 }

@@ -81,8 +81,8 @@ class Writer(Background):
         )
 
     def file(self, run: RunFolder) -> None:
-        idempotence = bool(self.settings.get("enable.idempotence"))
-        run.event("note", "producer", "point", {"producer": self.name, "acks": "all", "idempotence": idempotence})
+        acks, idempotence = self.settings.get("acks", "all"), bool(self.settings.get("enable.idempotence"))
+        run.event("note", "producer", "point", {"producer": self.name, "acks": acks, "idempotence": idempotence})
         run.add_acks(pa.Table.from_pylist(self.rows, arrow_schema("acks")), self.name)
 
     def _work(self) -> None:

@@ -139,6 +139,10 @@ def _writers(cluster: KafkaCluster, draw: Draw) -> list[Writer]:
         # This client queues small requests without a limit, and a long queue of them takes minutes to drain.
         window = min(BACKLOG_BYTES // draw.size, 5 + int(draw.rate))
         writers.append(Writer(MAIN, draw.topic(), settings, draw.rate, draw.size, window, ANY_PARTITION))
+    writers += [
+        Writer(f"acks-{acks}", draw.topic(), rdkafka_settings(cluster, draw) | {"acks": acks}, rate=50)
+        for acks in draw.weak_acks
+    ]
     if "short-lived producers" in draw.extras:
         writers += [
             Writer(f"short-lived-{n}", draw.topic(), idempotent, rate=100, partition=ANY_PARTITION, lifetime=10)

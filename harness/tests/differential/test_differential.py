@@ -40,10 +40,12 @@ def test_thirty_draws_cover_every_workload_and_operation(first: int) -> None:
         assert {draw.partitions for draw in block} == set(draws.PARTITIONS)
         assert {draw.round_trips_ms for draw in block} == set(draws.ROUND_TRIPS)
         assert {draw.consumer for draw in block} == set(draws.CONSUMERS)
-        assert {extra for draw in block for extra in draw.extras} == set(draws.EXTRAS)
+        assert {extra for draw in block for extra in draw.extras} == {*draws.EXTRAS, *draws.WEAK_ACKS}
         assert {name for draw in block for name in draw.operations} == set(draws.OPERATIONS) == set(ACTIONS)
         pairs = {(draw.client, name) for draw in block for name in draw.operations or [""]}
-        assert pairs >= set(product(draws.CLIENTS, {"", *ACTIONS} - {draws.RESTART, *draws.EVENTS}))
+        assert pairs >= set(product(draws.CLIENTS, {"", *ACTIONS} - {draws.RESTART, *draws.EVENTS, *draws.SILENCES}))
+        weak = [(*draw.weak_acks, draw.operations[-1]) for draw in block if draw.weak_acks]
+        assert sorted(weak) == sorted(product("01", draws.SILENCES))
         assert not any(draw.saturates for draw in block if {draws.RESTART, draws.OUTAGE} & set(draw.operations))
         assert all(sum(event in draw.operations[1:] for draw in block) == 2 for event in draws.EVENTS)
 
@@ -120,6 +122,7 @@ def test_an_earlier_acknowledgement_does_not_lengthen_the_read_delay() -> None:
     ("figure", "operations", "baseline", "passes", "fails"),
     [
         ("lost records", (), 5, 0, 1),
+        ("lost unreplicated records", (draws.SHORT_CUT,), 0, 0, 1),
         ("failed records", (), 5, 5, 6),
         ("duplicated batches", (), 0, 0, 1),
         ("duplicated batches", (draws.MOVES,), 1, 5, 6),
