@@ -34,7 +34,7 @@
         <allow pkg="io\.rackspan\.tools\.racks\.(common|connect|drain|inspect|roll)" regex="true"/>
     </subpackage>
     <subpackage name="autopilot">
-        <allow pkg="io\.rackspan\.tools\.racks\.(common|connect|drain|degrade|autopilot)" regex="true"/>
+        <allow pkg="io\.rackspan\.tools\.racks\.(common|connect|drain|degrade|inspect|autopilot)" regex="true"/>
     </subpackage>
     <subpackage name="verify">
         <allow pkg="io\.rackspan\.tools\.racks\.(common|connect|verify)" regex="true"/>

@@ -127,7 +127,7 @@ def _with_events(rng: random.Random, draws: list[Draw]) -> list[Draw]:
 
 
 def _with_weak_acks(rng: random.Random, draws: list[Draw]) -> list[Draw]:
-    """Each weak mode meets each silence, in draws without an election or an event, and of a lighter load if possible."""
+    """Each weak mode meets each silence, in draws without an election or an event. Lighter loads come first."""
     taken = {RESTART, MOVES, *EVENTS}
     free = [draw for draw in draws if draw.operations and taken.isdisjoint(draw.operations)]
     rng.shuffle(free)

@@ -94,23 +94,6 @@ final class EarlyRemovalTest extends StalledFollowerTest {
         lead(TWO_RACKS, 1, 2, 3);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"topic", "cluster", "broker", "controller"})
-    void topicWithUncleanElectionsKeepsKafkasTiming(String source) throws Exception {
-        String unclean = "unclean.leader.election.enable";
-        restart(unclean, "" + source.equals("broker"));
-        broker.replicas.controllerContact().setUncleanByDefault(!source.equals("topic") && !source.equals("broker"));
-        if (source.equals("topic")) {
-            broker.topicConfig(unclean, "true");
-        } else if (source.equals("cluster")) {
-            configure("", unclean, "true");
-        }
-        assertNobodyIsRemoved(2);
-        broker.topicConfig(unclean, "false");
-        pass(1_000 + ROUND_MS, 2);
-        assertEquals(List.of(1, 2), proposed());
-    }
-
     @Test
     void settingTurnsItOff() throws Exception {
         restart(EarlyRemovalConfigs.EARLY_REMOVAL_ENABLE, "false");

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.cluster;
 
-import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Time;
-import org.apache.kafka.storage.internals.log.LogConfig;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import io.rackspan.cluster.WatchedFollower.Phase;
@@ -246,16 +244,8 @@ public final class EarlyRemovalGate {
         long nowMs = watch.clockMs();
         return isMember(id) && end(id) < awaited && follower.mayBeProposed() && racks.applies(Rule.EARLY_REMOVAL)
             && !elr.holds() && watch.settings().isEnabled() && !host.isAdding.test(id) && id != electable.successor()
-            && !mayElectUncleanly()
+            && !watch.mayElectUncleanly(partition.log())
             && isReplicated(awaited, other -> isMember(other.id) && other.pace.hasOutlasted(follower.pace, nowMs));
-    }
-
-    /** The controller's default decides about elections, and it can differ from that of this broker. */
-    private boolean mayElectUncleanly() {
-        UnifiedLog log = partition.log();
-        LogConfig config = log == null ? null : log.config();
-        return config == null || config.uncleanLeaderElectionEnable || watch.contacts().controller().isUncleanByDefault()
-            && !config.overriddenConfigs.contains(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG);
     }
 
     /** Call it when the partition's state has the pending shrink, before the write lock is released. */

@@ -2,10 +2,12 @@
 package io.rackspan.cluster;
 
 import org.apache.kafka.common.config.AbstractConfig;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.config.ReplicationConfigs;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 import org.apache.kafka.server.util.Scheduler;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import com.yammer.metrics.core.Meter;
 
@@ -140,6 +142,12 @@ public final class StallWatch {
     /** A response between this broker and the other has been slow, in either direction. */
     public void foundNarrow(int broker) {
         contacts.find(broker).ifPresent(peer -> peer.pace.foundNarrow(time.hiResClockMs()));
+    }
+
+    /** True if a removed follower could be elected. The controller's default can differ from that of this broker. */
+    boolean mayElectUncleanly(UnifiedLog log) {
+        return log == null || log.config().uncleanLeaderElectionEnable || contacts.controller().isUncleanByDefault()
+            && !log.config().overriddenConfigs.contains(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG);
     }
 
     void markRemoval() {

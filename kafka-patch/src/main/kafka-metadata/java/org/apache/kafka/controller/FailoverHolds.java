@@ -120,7 +120,8 @@ final class FailoverHolds {
 
     /** True if a replica of the topic that has left the ISR could be elected, by this controller or a later one. */
     boolean isUnclean(String topic) {
-        String own = managers.configs().currentTopicConfig(topic).get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG);
+        String own =
+            managers.configs().currentTopicConfig(topic).get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG);
         return own == null ? isUncleanByDefault : Boolean.parseBoolean(own.trim());
     }
 

@@ -5,6 +5,7 @@ import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 
 import io.rackspan.common.Degrade;
+import io.rackspan.failover.HeldFailover;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.ClusterView.Voter;
@@ -27,6 +28,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -57,6 +59,7 @@ abstract class AutopilotFixture {
     Granted granted = Granted.ALL;
     Set<String> readOnly = Set.of();
     Set<String> inOneRack = Set.of();
+    Optional<HeldFailover> held = Optional.of(HeldFailover.NONE);
     long nowMs;
 
     Policy policy(String text) throws Exception {
@@ -73,7 +76,7 @@ abstract class AutopilotFixture {
                 }
             }
             return Map.of();
-        }, log, dryRun), log);
+        }, () -> held, log, dryRun), log);
     }
 
     /** The printed lines that contain this text. */

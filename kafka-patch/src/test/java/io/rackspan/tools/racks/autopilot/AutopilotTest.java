@@ -4,6 +4,7 @@ package io.rackspan.tools.racks.autopilot;
 import org.apache.kafka.common.TopicPartition;
 
 import io.rackspan.common.Degrade;
+import io.rackspan.failover.HeldFailover;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.tools.racks.common.Reach;
 import io.rackspan.tools.racks.common.UsageException;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 
@@ -92,6 +94,18 @@ final class AutopilotTest extends AutopilotFixture {
         start(DEGRADE, false);
         run(11);
         assertEquals("3 [2, 1, 3, 4]", cluster.describe("orders"));
+        assertEquals(List.of("DEGRADE orders"), changes);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, orders, 3", "3, clicks, 1", "4, orders, 1", ",, 3"})
+    void leaderWithEarlyWritesDoesNotCrossTheCut(Integer broker, String topic, int preferred) throws Exception {
+        held = Optional.ofNullable(broker)
+            .map(id -> new HeldFailover(List.of(new HeldFailover.Broker(id, List.of(topic))), true, false));
+        cluster.partitions.put("orders", new Partition(0, 3, LED_IN_B, List.of(3, 4), List.of(1), List.of()));
+        start(DEGRADE, false);
+        run(11);
+        assertEquals(preferred, cluster.partitions.get("orders").replicas().get(0));
         assertEquals(List.of("DEGRADE orders"), changes);
     }
 

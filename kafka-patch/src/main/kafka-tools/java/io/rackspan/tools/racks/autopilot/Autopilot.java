@@ -4,6 +4,7 @@ package io.rackspan.tools.racks.autopilot;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.AuthorizationException;
 
+import io.rackspan.failover.HeldFailover;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.tools.racks.autopilot.DegradePlan.Action;
 import io.rackspan.tools.racks.autopilot.DegradePlan.Decision;
@@ -51,11 +52,17 @@ final class Autopilot {
         Map<String, String> apply(List<Decision> decisions) throws ExecutionException, InterruptedException;
     }
 
+    interface Holds {
+        /** Empty if the controller cannot be asked. */
+        Optional<HeldFailover> read() throws InterruptedException;
+    }
+
     private record Retry(long atMs, String reason) { }
 
     private final Policy policy;
     private final Drain.Cluster cluster;
     private final Degrader degrader;
+    private final Holds holds;
     private final DecisionLog log;
     private final boolean dryRun;
     private final DegradePlan degrades;
@@ -66,10 +73,11 @@ final class Autopilot {
     private final AutopilotMetrics metrics;
     private boolean hasFailed;
 
-    Autopilot(Policy policy, Drain.Cluster cluster, Degrader degrader, DecisionLog log, boolean dryRun) {
+    Autopilot(Policy policy, Drain.Cluster cluster, Degrader degrader, Holds holds, DecisionLog log, boolean dryRun) {
         this.policy = policy;
         this.cluster = cluster;
         this.degrader = degrader;
+        this.holds = holds;
         this.log = log;
         this.dryRun = dryRun;
         this.degrades = new DegradePlan(policy);
@@ -165,7 +173,7 @@ final class Autopilot {
     }
 
     private List<Step> steps(ClusterReader.Snapshot snapshot, DegradePlan.Result plan, SortedMap<String, Goal> goals,
-                             long nowMs) {
+                             long nowMs) throws InterruptedException {
         if (goals.isEmpty()) {
             return List.of();
         }
@@ -184,11 +192,27 @@ final class Autopilot {
             "the policy's site has too few running replicas to accept writes, so the leader stays"));
         Set<TopicPartition> frozen = new HashSet<>(snapshot.reassigning());
         frozen.addAll(plan.staying());
+        frozen.addAll(withEarlyWrites(snapshot.view(), plan.sites()));
         Set<Integer> demoted = Demotions.in(snapshot.view(), goals.keySet());
         demoted.removeAll(drained);
         demoted.forEach(broker -> log.add("skip", "",
             "broker " + broker + " is last in its replica lists, so it counts as demoted and gets no leaders"));
         return leaders.steps(snapshot.view(), goals, frozen, drained, demoted, nowMs);
+    }
+
+    /** The partitions whose move across the cut could discard records. Only an operator may decide that. */
+    private Set<TopicPartition> withEarlyWrites(ClusterView view, Map<String, String> sites)
+            throws InterruptedException {
+        Optional<HeldFailover> held = sites.isEmpty() ? Optional.empty() : holds.read();
+        Set<TopicPartition> found = new HashSet<>();
+        sites.forEach((topic, site) -> view.topics().get(topic).partitions().stream()
+            .filter(partition -> partition.leader() >= 0 && !site.equals(view.rackOf(partition.leader())))
+            .filter(partition -> held.isEmpty() || held.get().brokers().stream()
+                .anyMatch(broker -> broker.id() == partition.leader() && broker.mayHaveEarlyWrites(topic)))
+            .forEach(partition -> found.add(new TopicPartition(topic, partition.index()))));
+        found.forEach(id -> log.add("skip", id.toString(),
+            "its leader may have records with acks=0 or acks=1 that have not crossed the cut, so it stays"));
+        return found;
     }
 
     private void change(List<Decision> decisions) throws ExecutionException, InterruptedException {

@@ -18,6 +18,7 @@ import io.rackspan.tools.racks.connect.QuorumWatch;
 import io.rackspan.tools.racks.connect.Verb;
 import io.rackspan.tools.racks.degrade.DegradeChange;
 import io.rackspan.tools.racks.drain.AdminDrainCluster;
+import io.rackspan.tools.racks.inspect.NodeWarnings;
 
 import net.sourceforge.argparse4j.impl.Arguments;
 import net.sourceforge.argparse4j.inf.ArgumentParser;
@@ -61,8 +62,8 @@ public final class AutopilotVerb implements Verb {
         boolean dryRun = call.options().getBoolean("dry_run");
         boolean once = call.options().getBoolean("once");
         DecisionLog log = new DecisionLog(call.output(), dryRun);
-        Autopilot autopilot =
-            new Autopilot(policy, new AdminDrainCluster(call), decisions -> apply(call, decisions), log, dryRun);
+        Autopilot autopilot = new Autopilot(policy, new AdminDrainCluster(call), decisions -> apply(call, decisions),
+            () -> NodeWarnings.readHeldFailover(call), log, dryRun);
         ClusterReader reader = new ClusterReader(call.connection(), false);
         PermissionWatch permissions = new PermissionWatch(call.admin());
         Long lastMs = null;

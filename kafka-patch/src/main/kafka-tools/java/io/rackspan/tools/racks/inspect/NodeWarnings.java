@@ -14,6 +14,7 @@ import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
 
 import io.rackspan.common.BlockingClient;
+import io.rackspan.failover.HeldFailover;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.Verdict;
 import io.rackspan.tools.racks.common.Output;
@@ -27,23 +28,33 @@ import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
-import java.util.function.BiConsumer;
 
-/** Warnings about disks, which the state of the partitions does not show. */
+/** Warnings about disks and failovers, which the state of the partitions does not show. */
 public final class NodeWarnings {
 
     private static final int TIMEOUT_MS = 3000;
     private static final int BROKERS_ASKED = 3;
     private static final String UNKNOWN = "unknown-directories";
 
+    private interface Reporter {
+        void report(DiskWarnings disks, HeldFailover held, List<Integer> running);
+    }
+
     private NodeWarnings() {
     }
 
-    /** As {@link #addDisks}, but only warns if their state is unknown, because status has more to report. */
+    /**
+     * As {@link #addDisks}, but only warns if their state is unknown, because status has more to report. It also says
+     * where failover is held back.
+     */
     static ClusterView addKnownDisks(Invocation call, ClusterView view) throws InterruptedException, UsageException {
         try {
-            return addDisks(call, view);
+            return withDisks(call, view, (disks, held, running) -> {
+                disks.addTo(call.output(), view, running);
+                FailoverWarnings.addTo(call.output(), view, held);
+            });
         } catch (TimeoutException e) {
             call.output().warn(UNKNOWN, Report.capitalized(e.getMessage()));
             return view;
@@ -61,26 +72,39 @@ public final class NodeWarnings {
      * @throws TimeoutException if their state is unknown
      */
     static ClusterView addDisks(Invocation call, ClusterView view) throws InterruptedException, UsageException {
-        return withDisks(call, view, (disks, running) -> disks.addTo(call.output(), view, running));
+        return withDisks(call, view, (disks, held, running) -> disks.addTo(call.output(), view, running));
     }
 
     /** Reads the cluster with its full and hung log directories, as {@link StopCheck} needs it. */
     public static ClusterView readWithDisks(Invocation call)
             throws ExecutionException, InterruptedException, UsageException {
-        return withDisks(call, call.read(), (disks, running) -> { });
+        return withDisks(call, call.read(), (disks, held, running) -> { });
     }
 
-    private static ClusterView withDisks(Invocation call, ClusterView view,
-                                         BiConsumer<DiskWarnings, List<Integer>> report)
+    /** The brokers whose leaders could lose records in a move; empty if that is unknown. */
+    public static Optional<HeldFailover> readHeldFailover(Invocation call) throws InterruptedException {
+        try {
+            return Optional.of(HeldFailover.in(read(call, running(call))));
+        } catch (IOException | ExecutionException | UsageException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static Collection<Node> running(Invocation call) throws ExecutionException, InterruptedException {
+        return call.admin()
+            .describeCluster(new DescribeClusterOptions().timeoutMs(BROKERS_ASKED * TIMEOUT_MS)).nodes().get();
+    }
+
+    private static ClusterView withDisks(Invocation call, ClusterView view, Reporter reporter)
             throws InterruptedException, UsageException {
         if (view.level() == 0) {
             return view;
         }
         try {
-            Collection<Node> running = call.admin()
-                .describeCluster(new DescribeClusterOptions().timeoutMs(BROKERS_ASKED * TIMEOUT_MS)).nodes().get();
-            DiskWarnings disks = read(call, running).withSizes(call.admin());
-            report.accept(disks, running.stream().map(Node::id).toList());
+            Collection<Node> running = running(call);
+            ListPartitionReassignmentsResponseData response = read(call, running);
+            DiskWarnings disks = DiskWarnings.in(response).withSizes(call.admin());
+            reporter.report(disks, HeldFailover.in(response), running.stream().map(Node::id).toList());
             return view.withBlockedDisks(disks.blockedBrokers());
         } catch (IOException | ExecutionException e) {
             throw new TimeoutException("the state of the log directories is unknown: " + e.getMessage(), e);
@@ -88,7 +112,7 @@ public final class NodeWarnings {
     }
 
     /** Asks the controller through any broker, because a broker with a hung disk may not respond. */
-    private static DiskWarnings read(Invocation call, Collection<Node> brokers)
+    private static ListPartitionReassignmentsResponseData read(Invocation call, Collection<Node> brokers)
             throws IOException, UsageException {
         IOException failure = new IOException("No broker is running");
         Comparator<Node> gatewayFirst = Comparator.comparing(node -> node.id() != call.connection().gateway().id());
@@ -102,7 +126,7 @@ public final class NodeWarnings {
                         new ListPartitionReassignmentsRequest.Builder(
                             new ListPartitionReassignmentsRequestData().setTopics(List.of())));
                     if (response.errorCode() == Errors.NONE.code()) {
-                        return DiskWarnings.in(response);
+                        return response;
                     }
                     failure = new IOException(Errors.forCode(response.errorCode()).message());
                 } catch (IOException e) {
