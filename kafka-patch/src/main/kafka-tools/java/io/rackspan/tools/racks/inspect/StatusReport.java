@@ -32,6 +32,7 @@ final class StatusReport {
     private final List<Topic> degraded;
     private final Outage outage;
     private final StuckTransactions transactions;
+    private final BlockedCommits commits;
     private final Output output;
 
     StatusReport(ClusterView view, List<Impact> impacts, StuckTransactions transactions, Output output) {
@@ -41,6 +42,7 @@ final class StatusReport {
         this.degraded = topics.stream().filter(topic -> DegradeVerb.of(topic) != null).toList();
         this.outage = new Outage(view, topics, output.reach());
         this.transactions = transactions;
+        this.commits = BlockedCommits.in(view, topics);
         this.output = output;
     }
 
@@ -56,9 +58,10 @@ final class StatusReport {
         Report report = new Report(output, verdict(problems) + (unenforced.isEmpty() ? ""
             : " " + Report.count(unenforced.size(), "configured value") + (unenforced.size() == 1 ? " is" : " are")
                 + " not enforced."));
-        boolean isHealthy = problems.isEmpty() && degraded.isEmpty() && hasQuorum();
+        boolean isHealthy = problems.isEmpty() && degraded.isEmpty() && commits.topics().isEmpty() && hasQuorum();
         outage.sentences().forEach(isHealthy ? report::note : report::cause);
         problems.forEach(impact -> report.finding(impact.describe(), impact.topic().name()));
+        commits.addFindings(report);
         transactions.addFindings(report);
         degraded.forEach(topic -> report.finding(DegradeVerb.describe(view, topic), topic.name()));
         topics.forEach(topic -> addElectableSets(report, topic));
@@ -71,6 +74,7 @@ final class StatusReport {
             WeakInternalTopics.in(view).addTo(report);
         }
         addSteps(report);
+        commits.addSteps(report, output, Impact.count(impacts, Impact::lacksReplicas) == 0);
         transactions.addSteps(report, output);
         if (isHealthy && !atEdge.isEmpty()) {
             report.next("See the effect of losing each rack:", output.command("what-if", "--all-racks", "1"));
@@ -109,6 +113,7 @@ final class StatusReport {
         if (!degraded.isEmpty()) {
             parts.add(degraded.size() + (degraded.size() == 1 ? " is" : " are") + " degraded");
         }
+        commits.clause().ifPresent(parts::add);
         transactions.clause().ifPresent(parts::add);
         if (FailedReplicas.answer(output) == Verdict.NO) {
             parts.add("replicas have stopped copying");

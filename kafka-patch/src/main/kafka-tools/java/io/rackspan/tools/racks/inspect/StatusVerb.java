@@ -119,6 +119,8 @@ public final class StatusVerb implements Verb {
         Verdict answer = found.stream().flatMap(rows -> rows.now().stream()).map(Prediction::fine).reduce(Quorum.after(view, Loss.NONE), Verdict::and)
             .and(Verdict.of(DiskWarnings.effectOnWrites(output).isEmpty() && QuorumWarnings.defect(output).isEmpty()));
         answer = answer.and(transactions.answer()).and(NodeWarnings.areDisksKnown(output)).and(FailedReplicas.answer(output));
+        List<String> blocked = BlockedCommits.in(view, topics).topics().stream().map(Topic::name).toList();
+        answer = answer.and(Verdict.of(blocked.isEmpty()));
         // A degraded topic accepts writes on either side of a cut.
         if (output.reach().splitsAnIsr(topics.stream().filter(topic -> DegradeVerb.of(topic) == null).toList())) {
             answer = output.confirm(answer, List.of());
@@ -128,6 +130,7 @@ public final class StatusVerb implements Verb {
         if (output.isJson()) {
             Map<String, Object> document = document(view, found, answer, all, quorum, unenforced);
             document.put("cutOffRacks", new Outage(view, topics, output.reach()).cutOffRacks());
+            document.put("blockedCommits", blocked);
             transactions.addTo(document);
             VoidingSettings.in(view, topics).addTo(document);
             document.put("warnings", output.warnings());

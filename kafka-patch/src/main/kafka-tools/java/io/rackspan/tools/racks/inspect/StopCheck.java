@@ -8,6 +8,7 @@ import io.rackspan.prediction.Predictor;
 import io.rackspan.prediction.Prediction;
 import io.rackspan.prediction.Quorum;
 import io.rackspan.prediction.Verdict;
+import io.rackspan.tools.racks.common.CommitLogs;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.LeaderRule.Refusal;
@@ -15,6 +16,7 @@ import io.rackspan.prediction.LeaderRule.Refusal;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
 /** Finds what would suffer from a clean shutdown of brokers: what works now and would not, and what waits for replicas already. */
@@ -51,7 +53,26 @@ public final class StopCheck {
             for (Partition partition : topic.partitions())
                 if (!Collections.disjoint(partition.replicas(), loss.brokers()))
                     add(found, view, topic, partition, loss);
+        addCommitLogs(found, view, loss);
         return found;
+    }
+
+    /** Waits for the replicas of an internal partition without which the stop would block commits on strict topics. */
+    private static void addCommitLogs(List<Obstacle> found, ClusterView view, Loss loss) {
+        CommitLogs logs = new CommitLogs(view);
+        ToIntFunction<List<Integer>> left = replicas -> view.span(replicas.stream().filter(id -> !loss.has(id)).toList());
+        for (Topic topic : view.topics().values()) {
+            int required = logs.required(topic);
+            // If the topic itself requires those racks, its writes are an obstacle already.
+            if (required <= view.declaredMinRacks(topic))
+                continue;
+            for (Partition partition : topic.partitions())
+                if (view.span(partition.isr()) >= required && left.applyAsInt(partition.isr()) < required
+                        && left.applyAsInt(partition.replicas()) >= required)
+                    found.add(new Obstacle(topic.name(), partition.index(), Verdict.NO,
+                        "commits on topics that require " + required + " racks would be rejected",
+                        partition.replicas().stream().filter(id -> !partition.isr().contains(id) && !loss.has(id)).toList()));
+        }
     }
 
     /**
