@@ -13,6 +13,8 @@
    - A deposed leader keeps working until its successor takes over. An AlterPartition request and its response are one
      step, and a replica joins the ISR or E with the leader's whole log. ElectableSet.tla covers requests in flight.
    - A deleted record stays in the sequence, and its offset is in `missing`. Reports describe only later offsets.
+   - An intact suspect may end the wait at once. The controller can also wait for the last leader, which only removes
+     elections. Data loss keeps a prefix of the log; the simulation covers volumes that go back to another log.
    - The leader epoch rises only when a leader is elected. *)
 EXTENDS Naturals, Sequences, FiniteSets, TLC
 

@@ -32,12 +32,6 @@ def electable_set(kafka: KafkaRacks, topic: str) -> ElectableSet:
     return ElectableSet(_ids(members), _ids(unclean))
 
 
-def eligible_replicas(kafka: KafkaRacks, topic: str) -> frozenset[int]:
-    """The ELR as kafka-topics.sh describes it."""
-    found = re.search(r"\bElr: ([\d,]+)", kafka.tool("kafka-topics.sh", "--describe", "--topic", topic))
-    return _ids(found[1] if found else "")
-
-
 def topics_with_set(kafka: KafkaRacks) -> set[str]:
     """The topics that have an electable set now."""
     return set(re.findall(r"Topic: (\S+).*Electable: \d", kafka.tool("kafka-topics.sh", "--describe")))

@@ -12,7 +12,7 @@ from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.base import Events
 from harness.faults.process import How, nodes_down
-from system_tests.lib.electable_set import electable_set, eligible_replicas, is_led
+from system_tests.lib.electable_set import electable_set, is_led
 
 
 @contextmanager
@@ -24,21 +24,18 @@ def brokers_away(
     events: Events,
     seconds: float,
     how: How = "kill",
-    *,
-    unprotected: Collection[str] = (),
 ) -> Iterator[None]:
     """Takes brokers away, where `down` are already, and waits for their return; without brokers nothing happens.
 
-    `replicas` of each topic, which has one partition; `seconds` that the controller may take. `unprotected` topics
-    have never required several racks, and keep Kafka's elections.
+    `replicas` of each topic, which has one partition; `seconds` that the controller may take.
     """
     if not brokers:
         yield
         return
     with nodes_down(kafka.kafka, [kafka.broker(b).name for b in sorted(brokers)], how=how, events=events):
-        _reacted(kafka, replicas, brokers | down, seconds, unprotected)
+        _reacted(kafka, replicas, brokers | down, seconds)
         yield
-    _reacted(kafka, replicas, down, seconds, unprotected)
+    _reacted(kafka, replicas, down, seconds)
 
 
 def _reacted(
@@ -46,7 +43,6 @@ def _reacted(
     replicas: Mapping[str, Collection[int]],
     down: AbstractSet[int],
     seconds: float,
-    unprotected: Collection[str],
 ) -> None:
     """Waits until each topic has the in-sync replicas that it can have without these brokers, for its leader too.
 
@@ -57,7 +53,7 @@ def _reacted(
         if not (left := set(assigned) - down):
             wait_for(f"{topic} to have no leader", partial(is_led, kafka, topic, -1), seconds)
             continue
-        election = partial(_found_leader, kafka, topic, down, is_protected=topic not in unprotected)
+        election = partial(_found_leader, kafka, topic, down)
         outcome = wait_for(f"a leader of {topic}", election, seconds)
         if outcome == "elected":
             kafka.wait_in_sync(topic, left, seconds)
@@ -66,20 +62,14 @@ def _reacted(
             wait_for(f"the ISR of {topic} to be {sorted(left)}", partial(_in_sync, kafka, topic, left), seconds)
 
 
-def _found_leader(
-    kafka: KafkaRacks, topic: str, down: AbstractSet[int], *, is_protected: bool
-) -> Literal["elected", "set is down", "ELR is down"] | Pending:
-    """Whether a broker that is up leads the topic, or why none can. Kafka waits for the ELR while it has members."""
+def _found_leader(kafka: KafkaRacks, topic: str, down: AbstractSet[int]) -> Literal["elected", "set is down"] | Pending:
+    """Whether a broker that is up leads the topic, or why none can."""
     leaders = {p.leader for p in kafka.kafka.view().partitions if p.topic == topic}
     if leaders and leaders.isdisjoint({-1, *down}):
         return "elected"
     electable = electable_set(kafka, topic)
     if leaders == {-1} and electable.members and electable.members <= down:
         return "set is down"
-    if leaders == {-1} and not electable.members and not is_protected:
-        eligible = eligible_replicas(kafka, topic)
-        if eligible and eligible <= down:
-            return "ELR is down"
     return Pending(f"led by {sorted(leaders)}, {electable}, down {sorted(down)}")
 
 

@@ -246,8 +246,7 @@ class DrawnPredictions(RackTest):
     ) -> AbstractContextManager[None]:
         """Takes brokers away, where `down` are already, for the time of a block."""
         replicas = {topic.name: topic.replicas for topic in play.drawn.topics}
-        one_rack = [topic.name for topic in play.drawn.topics if topic.settings.get("min_insync_racks") == 1]
-        return brokers_away(play.kafka, replicas, brokers, down, self.run, SECONDS, how, unprotected=one_rack)
+        return brokers_away(play.kafka, replicas, brokers, down, self.run, SECONDS, how)
 
 
 def data_racks(kafka: KafkaRacks) -> dict[str, int]:

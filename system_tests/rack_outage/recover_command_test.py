@@ -18,7 +18,7 @@ FINDINGS = {
     "behind": "loss-possible",
     "patient": "loss-possible",
     "emptied": "empty-disk",
-    "plain": "logs-not-compared",
+    "plain": "loss-possible",
 }
 
 
@@ -33,7 +33,7 @@ class RecoverCommand(RackTest):
             topics.create("patient", [[2, 3]], min_insync_replicas=1, min_insync_racks=2)
             topics.create("emptied", [[2, 1]], min_insync_replicas=1, min_insync_racks=2)
             topics.create("plain", [[2, 3]], min_insync_replicas=1)
-            sent = {t: [self.produce(kafka, t, t, REPLICATED)] for t in ("behind", "patient", "emptied")}
+            sent = {t: [self.produce(kafka, t, t, REPLICATED)] for t in FINDINGS}
             kafka.kafka.stop(["a1", "c1"])
             replace_disk(kafka.node("a1"))
             code, answer = ask(kafka, "degrade", "behind", "patient", "--to", "1", "--for", "1h", "--reason", "test")
@@ -79,20 +79,20 @@ def check_report(kafka: KafkaRacks) -> None:
 
 
 def check_elections(kafka: KafkaRacks) -> None:
-    """Each election needs its flags, and only the selected partitions that compare logs are elected."""
+    """Each election needs its flags, and only the selected partitions are elected."""
     planned = recover(kafka, *ELECT, "--dry-run")
-    assert {t for t, partition in planned.items() if partition["action"] == "would-elect"} == {"behind", "patient"}
+    assert {t for t, partition in planned.items() if partition["action"] != "would-elect"} == {"emptied"}
     done = recover(kafka, "--topic", "behind", "--topic", "emptied", "--topic", "plain", *ELECT)
     assert {topic: (partition["action"], partition["leader"]) for topic, partition in done.items()} == {
         "behind": ("elected", 3),
         "emptied": ("skipped", None),
-        "plain": ("skipped", None),
+        "plain": ("elected", 3),
     }, done
     text = kafka.tool(
         "kafka-racks.sh", "recover", "--topic", "emptied", "--partition", "0", *ELECT, "--allow-empty-disk"
     )
     assert "Broker 1 has a new, EMPTY disk" in text and "ALL records on broker 2" in text, text
-    assert set(recover(kafka)) == {"patient", "plain"}
+    assert set(recover(kafka)) == {"patient"}
 
 
 def recover(kafka: KafkaRacks, *options: str) -> dict[str, dict[str, Any]]:

@@ -7,6 +7,7 @@ from functools import partial
 
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
+from harness.spec.rackspan_level import at_level
 from system_tests.disks.replace_test import format_new_disk
 from system_tests.lib import acks, outages, printed, values
 from system_tests.lib.base import RackTest
@@ -36,26 +37,31 @@ class Leaderless(RackTest):
             preview = run(skipped, "--allow-empty-disk", 1)
             assert "ALL records on broker 2" in run(preview, "--accept-data-loss")
 
-            run(_report(kafka, "plain", "BEFORE its broker starts"), "kafka-leader-election.sh")
-            kafka.kafka.stop("a1")  # Its empty replica precedes that of broker 3.
-            run(_report(kafka, "chosen", "first running replica"), "kafka-leader-election.sh")
-            kafka.kafka.start("a1")
-
-            # "ignored" shows the loss of which the command warns. "patient" needs no election.
-            outages.expect_no_leader(kafka, "ignored", "patient")
+            # "patient" and "plain" need no election.
+            outages.expect_no_leader(kafka, "patient", "plain")
             format_new_disk(kafka, kafka.node("b1"))
             kafka.kafka.start("b1")
-            for topic in logs.keys() - {"ignored"}:
-                kafka.wait_in_sync(topic, seconds=SECONDS)
-            # Kafka elects the empty replica when its broker is unfenced, but only if it knows the new directory by
-            # then. At the first start, that is a race.
-            kafka.kafka.stop("b1")
+            kafka.kafka.wait_in_sync(SECONDS)
+            values.expect_logs(kafka, logs | {"emptied": []})
+
+    def test_kafkas_election_picks_the_longest_log_at_level_0(self) -> None:
+        """Broker 2 cannot return. The empty replica of broker 1 precedes that of broker 3."""
+        spec = self.spec("a:1,b:1,c:1", settings=SETTINGS, **at_level(0))
+        with self.racks(spec, outages.ALLOWED, shared=False) as kafka:
+            self.topics(kafka).create("plain", [[2, 1, 3]], min_insync_replicas=1)
+            written = values.write(kafka, "plain", "plain", 5)
+            kafka.kafka.stop(["a1", "c1"])
+            kafka.kafka.kill("b1")
+            format_new_disk(kafka, kafka.node("a1"))
+            kafka.kafka.start(["a1", "c1"])
+            outages.expect_no_leader(kafka, "plain")
+            printed.run(kafka.node("c1"), _report(kafka, "plain", "longest running log"), "kafka-leader-election.sh")
             kafka.kafka.start("b1")
             kafka.kafka.wait_in_sync(SECONDS)
-            values.expect_logs(kafka, logs | {"emptied": [], "ignored": []})
+            values.expect_logs(kafka, {"plain": written})
 
     def test_a_hole_in_every_replica_and_a_volume_that_went_back(self) -> None:
-        """The set-aside records can be read and deleted. Without its state file, the old volume waits for the other."""
+        """The set-aside records can be read and deleted. The old volume waits for the other."""
         with self.racks(self.spec("a:1,b:1", settings=SETTINGS), outages.ALLOWED, shared=False) as kafka:
             self.topics(kafka).create("holed", [[1, 2]], segment_ms=1, **TWO_SITES)
             self.topics(kafka).create("orders", [[1, 2]], **TWO_SITES)
@@ -66,7 +72,7 @@ class Leaderless(RackTest):
             orders += values.write(kafka, "orders", "new", 5)
             outages.crash(kafka, "b1")
             outages.crash(kafka, "a1")
-            values.in_data_dir(a1, "cp -a ../snapshot/. . && rm -f replication-offset-checkpoint .rackspan_disk_state")
+            values.in_data_dir(a1, "cp -a ../snapshot/. . && rm -f replication-offset-checkpoint")
             kafka.kafka.start("a1")
             outages.expect_no_leader(kafka, "orders")
 
@@ -88,7 +94,7 @@ class Leaderless(RackTest):
         """Returns the records that broker 3 has."""
         topics = self.topics(kafka)
         protected = {"behind": [2, 1, 3], "emptied": [2, 1], "patient": [2, 3]}
-        plain = {"plain": [2, 3], "chosen": [2, 1, 3], "ignored": [2, 3]}
+        plain = {"plain": [2, 3]}
         for topic, replicas in (protected | plain).items():
             topics.create(topic, [replicas], **(TWO_SITES if topic in protected else {"min_insync_replicas": 1}))
         logs = {topic: values.write(kafka, topic, topic, 5) for topic in protected | plain}

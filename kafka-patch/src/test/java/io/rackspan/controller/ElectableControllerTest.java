@@ -130,7 +130,8 @@ final class ElectableControllerTest {
             assertEquals(Set.of(1, 2), controller.isr());
             controller.start(2, "b", false);
             controller.unregister(2);
-            assertEquals(List.of(), snapshot(controller.partition()).unknownTaggedFields());
+            assertEquals(null, Electable.in(snapshot(controller.partition()), null));
+            assertEquals(level, snapshot(controller.partition()).unknownTaggedFields().size(), "the departures of level 1");
         }
     }
 

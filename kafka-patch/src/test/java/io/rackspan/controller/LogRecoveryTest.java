@@ -138,23 +138,6 @@ final class LogRecoveryTest extends RecoveringTopic {
     }
 
     @Test
-    void anInternalTopicComparesLogsOnceAnotherTopicRequiresRacks() throws Exception {
-        controller.topicName = "__transaction_state";
-        controller.createTopic(List.of(1, 2, 3), Map.of(REPLICAS, "2"));
-        assertEquals("", controller.creationRefusal("orders", List.of(1, 2, 3), Map.of(RACKS, "2")));
-        TestUtils.waitForCondition(() -> controller.partition().recovery.pinned(), "The topic was not pinned");
-        controller.fence(3, 2, 1);
-        returnAfterPowerCut(2);
-        returnAfterPowerCut(1);
-        report(1, 0);
-        report(2, 100);
-        assertEquals(NOBODY, controller.leader());
-        returnAfterPowerCut(3);
-        report(3, 90);
-        assertEquals(2, controller.leader());
-    }
-
-    @Test
     void aReplicaThatProvesThatItLostNothingNeedsNoOtherReport() throws Exception {
         loseAll();
         returnAfterCrash(1);
@@ -252,8 +235,8 @@ final class LogRecoveryTest extends RecoveringTopic {
         assertEquals(2, controller.leader());
         assertEquals("[]", controller.electable());
         assertEquals(Set.of(), controller.eligible());
-        controller.alterIsr(2, 3);
-        assertTrue(controller.partition().recovery.isEmpty(), "min.insync.racks is 1");
+        controller.alterIsr(1, 2, 3);
+        assertTrue(controller.partition().recovery.isEmpty());
     }
 
     @Test
@@ -341,16 +324,6 @@ final class LogRecoveryTest extends RecoveringTopic {
         report(1, keepsDisk ? 150 : 0);
         assertEquals(keepsDisk ? 1 : 2, controller.leader());
         assertEquals(keepsDisk ? -1 : 100, controller.partition().ledger.ranges().get(0).truncatedAt());
-    }
-
-    @Test
-    void aTopicThatRequiresOneRackElectsTheLastKnownLeaderAsOnStock() throws Exception {
-        controller.createTopic(List.of(1, 2, 3), Map.of(REPLICAS, "2"));
-        controller.fence(3, 2, 1);
-        returnAfterPowerCut(2);
-        returnAfterPowerCut(1);
-        assertEquals(1, controller.leader());
-        assertTrue(controller.partition().recovery.isEmpty());
     }
 
     @Test

@@ -158,7 +158,9 @@ final class RackspanLevelTest {
             controller.fence(1, 2, 3, 4);
             assertEquals(Set.of(3, 4), controller.eligible());
             controller.alter(TOPIC, "min.insync.replicas", "1");
-            assertEquals(INVALID + "0 for feature rackspan.version. Partitions of these topics have no leader and several eligible replicas, and require " +
+            assertEquals(INVALID + "0 for feature rackspan.version. Partitions of these topics have no leader and are recovering by log " +
+                "comparison, which level 0 cannot finish: t. Start their brokers, or run kafka-racks.sh recover. " +
+                "Partitions of these topics have no leader and several eligible replicas, and require " +
                 "only one in-sync replica: t. At level 0, one replica could lead and acknowledge writes alone while the others stay eligible. Start their " +
                 "brokers, or set min.insync.replicas of these topics to 2 or more until they have leaders.", lower(controller));
             controller.heartbeat(4, false);

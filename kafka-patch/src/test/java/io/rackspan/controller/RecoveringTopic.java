@@ -15,7 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Brokers 1 to 4 in racks of their own at level 2, which crash, lose disks and report their logs. */
+/** Brokers 1 to 4 in racks of their own, by default at level 2, which crash, lose disks and report their logs. */
 abstract class RecoveringTopic {
 
     static final int NOBODY = -1;
@@ -32,7 +32,14 @@ abstract class RecoveringTopic {
 
     @BeforeEach
     void start() throws Exception {
-        controller = ControllerFixture.withBrokers(Map.of(), 2, RACK_NAMES.toArray(String[]::new));
+        startAt(2);
+    }
+
+    void startAt(int level) throws Exception {
+        if (controller != null) {
+            controller.close();
+        }
+        controller = ControllerFixture.withBrokers(Map.of(), level, RACK_NAMES.toArray(String[]::new));
         for (int broker = 1; broker <= RACK_NAMES.size(); broker++) {
             intactSince.put(broker, controller.epoch(broker));
         }

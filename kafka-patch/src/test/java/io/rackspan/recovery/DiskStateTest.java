@@ -37,7 +37,7 @@ final class DiskStateTest {
     }
 
     private long start(long brokerEpoch) {
-        return new DiskState(directories, bootId).begin(brokerEpoch);
+        return new DiskState(directories, bootId).begin(brokerEpoch, "").get(0);
     }
 
     private void assertProofStartsAnew() {

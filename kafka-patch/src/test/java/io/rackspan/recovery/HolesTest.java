@@ -74,14 +74,14 @@ final class HolesTest extends LogOnDisk {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 2, 3", "1, 1, 3", "1, 2, 1"})
-    void unprotectedLogsAndSingleReplicasStayAsInStockKafka(short at, int minRacks, int copies) throws IOException {
+    @CsvSource({"0, 1, 3, 4", "1, 1, 3, 4", "1, 2, 1, 9"})
+    void onlyTheLogOfASingleReplicaKeepsItsHole(short at, int minRacks, int copies, long end) throws IOException {
         level = at;
         racks = minRacks;
         replicas = replicas.subList(0, copies);
         writeThreeSegments();
         restartWithShortSegment(3, 1);
-        assertEquals(9, log.logEndOffset());
+        assertEquals(end, log.logEndOffset());
     }
 
     @ParameterizedTest

@@ -51,7 +51,7 @@ final class LogReporterTest {
     }
 
     private LogReporter restart() {
-        return new LogReporter(1, () -> directories, partition -> null, true, () -> { });
+        return new LogReporter(1, () -> directories, partition -> null, true, () -> { }, root);
     }
 
     private static boolean saysLogsAreMissing(LogReporter reporter) {

@@ -17,11 +17,13 @@ final class Actions {
 
     private final World world;
     private final Faults faults;
+    private final Rollbacks rollbacks;
     private final SettingChanges settings;
 
     Actions(World world) {
         this.world = world;
         this.faults = new Faults(world);
+        this.rollbacks = new Rollbacks(world);
         this.settings = new SettingChanges(world);
     }
 
@@ -74,6 +76,8 @@ final class Actions {
             case RACK_POWER_CUT -> faults.cutRackPower(broker, choice);
             case DISK_FAILURE -> faults.failDisk(broker, choice);
             case NEW_DISK -> faults.replaceDisk(broker, choice);
+            case SNAPSHOT -> rollbacks.snapshot(broker);
+            case ROLL_BACK -> rollbacks.rollBack(broker, choice);
             case FENCE -> fence(broker, choice);
             case MIN_REPLICAS -> settings.set(1 + choice % 3, world.settings.minRacks(), false);
             case MIN_RACKS -> settings.set(world.settings.minReplicas(), 1 + choice % 3, false);

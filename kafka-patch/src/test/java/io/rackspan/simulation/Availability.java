@@ -13,7 +13,7 @@ import java.util.Set;
 /**
  * When a partition must have a leader without an operator: when all replicas are back, and, if it is protected, when
  * one replica is back that could have followed the last leader and whose broker has lost nothing since. The second
- * rule lets a degraded site restart alone.
+ * rule lets a degraded site restart alone. With an empty ISR it needs the last leader too, as Kafka does.
  */
 final class Availability {
 
@@ -24,6 +24,7 @@ final class Availability {
     /** The replicas that were assigned to another directory since there last was a leader. */
     private final Set<Integer> directoryAssigned = new HashSet<>();
     private PartitionRegistration noted;
+    private int lastLeader;
     private boolean staysProtected = false;
 
     Availability(World world, ReplicaSet set) {
@@ -47,11 +48,11 @@ final class Availability {
                 electable.clear();
                 List<Integer> ids = set.replicas().stream().filter(id -> isElectable(now, id)).toList();
                 ids.forEach(id -> electable.put(id, world.controller.registration(id).epoch()));
-                staysProtected = world.isProtected() || !now.electable.isEmpty();
+                lastLeader = now.leader;
             }
             electable.keySet().retainAll(set.replicas());
         }
-        staysProtected = staysProtected && world.controller.level() > 0 || now.leader >= 0 && world.isProtected();
+        staysProtected = (staysProtected || now.leader >= 0) && world.controller.level() > 0;
     }
 
     private static boolean isElectable(PartitionRegistration now, int id) {
@@ -69,8 +70,10 @@ final class Availability {
         } else if (set.replicas().stream().allMatch(this::serves)) {
             world.violated(Violation.Kind.NO_LEADER, "all replicas of " + set.name + " are back: " + set.state());
         }
+        boolean awaitsLastLeader =
+            set.registration().isr.length == 0 && set.replicas().contains(lastLeader) && !serves(lastLeader);
         electable.forEach((id, epoch) -> {
-            if (staysProtected && serves(id) && world.broker(id).directory.isIntactSince(epoch)) {
+            if (staysProtected && !awaitsLastLeader && serves(id) && world.broker(id).directory.isIntactSince(epoch)) {
                 world.violated(Violation.Kind.NO_LEADER,
                     "broker " + id + " is back with all that it had of " + set.name + ": " + set.state());
             }
@@ -79,13 +82,14 @@ final class Availability {
 
     /**
      * Stock Kafka's elections need an operator when a replica that a reassignment removed at level 0 is still eligible
-     * or the last known leader, and when that leader is unfenced before it has assigned its log to a new directory.
+     * or the last known leader, and when that leader has a new directory beside a stock broker, which reports no log.
      */
     private boolean hasDefectOfStock() {
         PartitionRegistration now = set.registration();
         return !staysProtected && (!set.replicas().containsAll(Replicas.toList(now.elr))
             || !set.replicas().containsAll(Replicas.toList(now.lastKnownElr))
-            || now.elr.length == 0 && now.lastKnownElr.length == 1 && directoryAssigned.contains(now.lastKnownElr[0]));
+            || now.elr.length == 0 && directoryAssigned.contains(lastLeader)
+                && set.replicas().stream().anyMatch(id -> world.broker(id).stock));
     }
 
     private boolean serves(int id) {

@@ -28,9 +28,9 @@ final class DefectsTest {
     private static History history(Defect defect) {
         return switch (defect) {
             case EMPTY_DISK_ELECTED -> history(1, REPLICATED + "KILL 3 0, START 3 0, KILL 2 0, START 2 0, "
-                + "NEW_DISK 1 0");
+                + "NEW_DISK 1 3");
             case DEGRADE_LOSES_OLDER_RECORDS -> history(1, REPLICATED + "STOP 2 0, STOP 3 0, SETTLE 1 0, DEGRADE 1 0, "
-                + "NEW_DISK 1 0");
+                + "NEW_DISK 1 3");
             case STALE_END_OFFSET -> history(2, QUORUM + "LIST_OFFSETS 1 0");
             case UNCLEAN_ELECTION_PICKS_EMPTY_DISK -> history(1, REPLICATED + "FENCE 3 0, STOP 2 0, FENCE 2 0, "
                 + "NEW_DISK 1 0, START 1 0, SETTLE 1 0, UNCLEAN_ELECTION 1 0");

@@ -43,6 +43,12 @@ final class Deletions {
         }
     }
 
+    /** A replica that had the deletion may have lost it, and the controller records only those that one has missed. */
+    void rolledBack() {
+        requested.clear();
+        confirmed.clear();
+    }
+
     void check(HostedReplica leader) {
         int now = set.registration().recovery.deleted().historyEpoch();
         // After two elections that may have lost records, the winner can be of another history.

@@ -143,6 +143,18 @@ final class Disk {
         return true;
     }
 
+    /** Takes on the flushed content of another disk. */
+    Disk set(Disk other) {
+        entries.clear();
+        entries.addAll(other.entries);
+        epochs.entries = other.epochs.entries;
+        start = other.start;
+        deletion = other.deletion;
+        flushed = entries.contains(Entry.HOLE) ? other.flushed : entries.size();
+        checkpoint = other.checkpoint;
+        return this;
+    }
+
     /** The replica is deleted. */
     void wipe() {
         entries.clear();

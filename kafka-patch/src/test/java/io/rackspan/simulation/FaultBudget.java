@@ -23,7 +23,7 @@ import java.util.List;
  */
 final class FaultBudget {
 
-    /** The minimums under which a record was committed, and whether the declared min.insync.racks was above 1. */
+    /** The minimums under which a record was committed, and whether the partition was protected, as from level 1. */
     record Terms(int replicas, int racks, boolean isProtected) {
 
         static final Terms WEAKEST = new Terms(1, 1, false);

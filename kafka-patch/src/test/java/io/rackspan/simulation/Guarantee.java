@@ -143,7 +143,8 @@ final class Guarantee {
     /** The terms under which a leader commits now. */
     private Terms terms(HostedReplica leader) {
         int racks = racks(leader);
-        return new Terms(required(leader), racks == 1 ? 1 : Math.min(racks, span(leader, leader.original())), promisedRacks(leader) > 1);
+        return new Terms(required(leader), racks == 1 ? 1 : Math.min(racks, span(leader, leader.original())),
+            world.controller.level() > 0 && Settings.level(leader.broker.image()) > 0);
     }
 
     /** True if these replicas meet the minimums that are in force for a leader. */

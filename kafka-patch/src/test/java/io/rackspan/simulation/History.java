@@ -44,6 +44,8 @@ record History(Setup setup, List<Step> steps) {
             steps.addAll(swarm.next());
         if (perils.contains(Peril.CLEANUP) && random.nextInt(3) == 0)
             steps = Cleanup.mixedInto(steps, random, setup);
+        if (perils.contains(Peril.NEW_DISK) && random.nextInt(5) == 0)
+            steps = Rollbacks.mixedInto(steps, random);
         return new History(setup, List.copyOf(steps.subList(0, length)));
     }
 }

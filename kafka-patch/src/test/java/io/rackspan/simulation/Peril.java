@@ -28,7 +28,7 @@ enum Peril {
     OVERLAP,
     /** A reassignment brings back a replica that an earlier one removed; at level 0 not while it is still eligible. */
     RETURN,
-    /** A broker gets an empty disk. */
+    /** A broker gets an empty disk. In a fifth of the histories, {@link Rollbacks} also take volumes back in time. */
     NEW_DISK,
     /** Another controller takes over, from a snapshot. */
     FAILOVER,

@@ -9,6 +9,7 @@ import io.rackspan.metadata.LogReports;
 import io.rackspan.metadata.RecoveryState;
 import io.rackspan.protocol.Ledger;
 
+import java.util.List;
 import java.util.function.UnaryOperator;
 
 /** Rules of recovery, knocked out by changing what brokers report and what the controller remembers. */
@@ -24,8 +25,7 @@ final class RecoveryKnockout {
                 state.reports(), state.handOverRequest()));
         }
         if (world.isBroken(Rule.PINNED)) {
-            rewrite(world, state -> new RecoveryState(0, state.departures(), state.leaderEpoch(), state.reports(),
-                state.handOverRequest()));
+            rewrite(world, state -> state.withPin(0));
         }
         if (world.isBroken(Rule.HAND_OVER)) {
             rewrite(world, state -> new RecoveryState(state.pinnedRacks(), state.departures(), state.leaderEpoch(),
@@ -60,7 +60,13 @@ final class RecoveryKnockout {
         if (world.isBroken(Rule.INTACT_PROVEN)) {
             return 0;
         }
-        return world.isBroken(Rule.INTACT_ELECTED) ? broker.epoch() : broker.directory.intactSince();
+        return world.isBroken(Rule.INTACT_ELECTED) ? broker.epoch() : broker.directory.provenEpochs().get(0);
+    }
+
+    /** Without them the controller goes by the oldest epoch alone. */
+    static List<Long> provenEpochs(World world, Broker broker) {
+        return world.isBroken(Rule.INTACT_PROVEN) || world.isBroken(Rule.PROOF_OF_DEPARTURE) ? List.of()
+            : broker.directory.provenEpochs();
     }
 
     /** A heartbeat as the controller sees it when it arrives late. */
@@ -68,7 +74,7 @@ final class RecoveryKnockout {
         if (world.isBroken(Rule.REPORT_LEADER_EPOCH)) {
             LogReports.into(LogReports.in(heartbeat).stream().map(entry -> new LogReports.Entry(entry.topicId(),
                 entry.partition(), world.controller.partition(entry.partition()).leaderEpoch, entry.directory(),
-                entry.report())).toList(), heartbeat);
+                entry.report())).toList(), LogReports.provenEpochs(heartbeat), heartbeat);
         }
         return heartbeat;
     }

@@ -28,6 +28,7 @@ final class ReplicaSet {
     final Set<Integer> removedEarly = new HashSet<>();
     final Guarantee guarantee;
     final Availability availability;
+    final LeaderOnlyWrites leaderOnlyWrites;
 
     private final World world;
 
@@ -39,6 +40,7 @@ final class ReplicaSet {
         this.promises = new Promises(world, this);
         this.guarantee = new Guarantee(world, this);
         this.availability = new Availability(world, this);
+        this.leaderOnlyWrites = new LeaderOnlyWrites(world, this);
     }
 
     HostedReplica on(int broker) {

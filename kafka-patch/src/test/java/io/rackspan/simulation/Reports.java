@@ -39,7 +39,7 @@ final class Reports {
                 deletions.put(new TopicIdPartition(topic, index), Deletions.ofLeader(replica));
             }
         }
-        LogReports.into(entries, heartbeat);
+        LogReports.into(entries, RecoveryKnockout.provenEpochs(world, broker), heartbeat);
         DeletionReports.into(deletions, heartbeat);
     }
 

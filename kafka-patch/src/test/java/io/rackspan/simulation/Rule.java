@@ -80,9 +80,11 @@ enum Rule {
     EMPTIED_FOLLOWER("a returning follower without records starts at its leader's log start"),
     COMPACTED_EPOCHS("a log report describes no offset whose leader epoch compaction may have hidden"),
     INTACT_PROVEN("a replica counts as complete only if its broker has lost no data"),
+    PROOF_OFF_VOLUME("a volume that was rolled back after a crash has no proof"),
+    PROOF_OF_DEPARTURE("a proof counts only if it covers the process in which the replica was last complete"),
     INTACT_ELECTED("a replica that is provably complete is elected without those that are absent"),
     REPORT_LEADER_EPOCH("a log report of an earlier leader epoch does not count"),
-    PINNED("a partition whose min.insync.racks was lowered stays protected"),
+    PINNED("the older records of a partition whose min.insync.racks was lowered keep their racks"),
     LEDGER_TRUNCATED("an election that may lose records of a degrade marks their range"),
     HIGH_WATERMARK_ELIGIBLE("the high watermark stays while there are eligible replicas"),
     HAND_OVER("a leader hands over to a preferred replica outside the electable set"),
@@ -115,7 +117,7 @@ enum Rule {
         CANCELLED_SPAN, ALTER_LEADER_EPOCH, ALTER_PARTITION_EPOCH, REFUSED_COPIES, ALTER_BROKER_EPOCH, QUORUM_PROPOSED,
         QUORUM_EMPTYING, HIGH_WATERMARK_MEMBERS, MEMBER_ACKNOWLEDGED, MEMBER_EPOCH_START, EMPTIED_DRAINED,
         PLANNED_MEMBERS, REASSIGNED_MEMBERS, SETS_REFUSED, ABANDONED_LOGS, REPORT_LEADER_EPOCH, LEDGER_TRUNCATED,
-        HOLES_CUT, EMPTIED_FOLLOWER, COMPACTED_EPOCHS,
+        HOLES_CUT, EMPTIED_FOLLOWER, COMPACTED_EPOCHS, PROOF_OFF_VOLUME, PROOF_OF_DEPARTURE, PINNED,
         HIGH_WATERMARK_ELIGIBLE, RAISE_REFUSED, STATIC_IMPORTED, RACK_REQUIRED, RACKS_CHECKED, EARLY_NUMBER,
         STREAM_START);
 

@@ -10,13 +10,13 @@ import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-/** Histories in which level 0 loses a record, as stock Kafka does, and a protected partition does not. */
+/** Histories in which stock brokers lose a record, and a protected partition does not. */
 @ExtendWith(Quiet.class)
 final class StockLossesTest {
 
     private static int lostRecords(int minReplicas, int level, String steps) {
-        Setup setup =
-            new Setup(List.of("a", "b", "a"), List.of(3, 1, 2), minReplicas, level == 0 ? 1 : 2, level, 1, Set.of());
+        Setup setup = new Setup(List.of("a", "b", "a"), List.of(3, 1, 2), minReplicas, level == 0 ? 1 : 2, level, 1,
+            level == 0 ? Set.of(1, 2, 3) : Set.of());
         History history = new History(setup, History.steps(steps));
         Simulation.Outcome outcome = Simulation.play(history, Set.of(), null);
         assertNull(outcome.violation(), () -> String.join("\n", Simulation.story(history, Set.of())));

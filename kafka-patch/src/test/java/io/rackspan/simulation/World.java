@@ -35,7 +35,6 @@ final class World {
     private int defaultRacks = 1;
     private long degradedUntilMs;
     /** More than one rack was required at some time since the level was last 0. */
-    private boolean isProtected = false;
     private Violation found;
 
     private final Set<Rule> broken;
@@ -75,6 +74,7 @@ final class World {
         for (ReplicaSet set : sets) {
             set.budget.noteAssignment();
             set.availability.note();
+            set.leaderOnlyWrites.note();
         }
     }
 
@@ -102,11 +102,6 @@ final class World {
         if (broker.isRunning() && broker.hasAllMetadata() && (!broker.settings().equals(settings) ||
                 !broker.stock && broker.cache().rackRules().minRacks(SimulatedController.TOPIC) != settings.minRacks()))
             violated(Violation.Kind.NOT_IN_FORCE, settings + " on broker " + broker.id + ", which has " + broker.settings());
-    }
-
-    /** True if the topic's partitions recover by comparing logs, with or without an electable set. */
-    boolean isProtected() {
-        return isProtected;
     }
 
     boolean isBroken(Rule rule) {
@@ -235,7 +230,6 @@ final class World {
 
     private void noteSettings(int minReplicas) {
         settings = new Settings(minReplicas, controller.level() == 0 ? 1 : topicRacks > 0 ? topicRacks : defaultRacks);
-        isProtected = controller.level() > 0 && (isProtected || settings.minRacks() > 1);
         noteMetadata();
     }
 

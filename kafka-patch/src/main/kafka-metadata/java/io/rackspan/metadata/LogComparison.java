@@ -82,11 +82,29 @@ final class LogComparison {
         if (awaitsLiveReplica()) {
             return Optional.empty();
         }
-        if (hasProvenLog()) {
+        if (hasProvenLog() && !awaitsLastLeader()) {
             return longestLive();
         }
         return longest(haveAllReported() ? reports : List.of()).flatMap(best ->
             liveReports().stream().filter(report -> LENGTH.compare(report, best) == 0).reduce(this::better));
+    }
+
+    /**
+     * True if the last leader is down and may have more than the live replicas. Kafka waits for it when the ISR is
+     * empty, and so keeps what it has acknowledged alone, with acks=1.
+     */
+    private boolean awaitsLastLeader() {
+        return partition.isr.length == 0 && IntStream.of(partition.replicas)
+            .filter(replica -> isLastLeader(replica) && !isAlive.test(replica))
+            .anyMatch(replica -> report(replica).map(this::isLongerThanLiveLogs).orElse(true));
+    }
+
+    private boolean isLongerThanLiveLogs(LogReport log) {
+        return liveReports().stream().allMatch(live -> LENGTH.compare(log, live) > 0);
+    }
+
+    private boolean isLastLeader(int replica) {
+        return Replicas.contains(partition.lastKnownElr, replica);
     }
 
     Optional<LogReport> longestLive() {
@@ -158,20 +176,31 @@ final class LogComparison {
             && log.lastEpoch() <= departure(other).leaderEpoch();
     }
 
-    /** Nothing was committed after a suspect was last complete. A log that contradicts it may be a restored backup. */
+    /**
+     * Nothing was committed after a suspect was last complete, and a log that contradicts it may be a restored backup.
+     * A suspect therefore yields only to a proven log, and only if it has no record of the last leader.
+     */
     private boolean isAbandoned(LogReport log, LogReport other) {
         Departure later = departure(other);
-        return !isSuspect(log) && later.partitionEpoch() > departure(log).partitionEpoch()
-            && log.lastEpoch() < later.leaderEpoch() && !other.isPrefixOf(log);
+        boolean isOutdated = isSuspect(log)
+            ? isProven(other) && !isProven(log) && log.lastEpoch() < partition.leaderEpoch - 1
+            : later.partitionEpoch() > departure(log).partitionEpoch() && log.lastEpoch() < later.leaderEpoch();
+        return isOutdated && !other.isPrefixOf(log);
     }
 
-    /** A holder counts as departing now, and a replica without a known departure as having departed first. */
+    /**
+     * A holder counts as departing now, and a replica without a known departure as having departed first. The last
+     * leader is a suspect even if nobody has recorded that.
+     */
     private Departure departure(LogReport report) {
         int replica = report.replica();
         if (holders.contains(replica)) {
             return new Departure(replica, partition.leaderEpoch, Integer.MAX_VALUE, report.brokerEpoch(), true);
         }
         Departure known = state.departure(replica);
+        if (isLastLeader(replica) && (known == null || !known.suspect())) {
+            return new Departure(replica, partition.leaderEpoch, partition.partitionEpoch, Departure.LOG_LOST, true);
+        }
         return known != null ? known : new Departure(replica, -1, -1, Math.max(0, report.brokerEpoch() - 1), false);
     }
 

@@ -47,6 +47,11 @@ public record LogReport(int replica, long brokerEpoch, long intactSince, long en
         return new LogReport(replica, brokerEpoch, intactSince, endOffset, later, cleanStart);
     }
 
+    /** This report without a proof that reaches back before its own registration. */
+    LogReport withoutProof() {
+        return new LogReport(replica, brokerEpoch, brokerEpoch, endOffset, epochs, cleanStart);
+    }
+
     /** The first offset that the report describes: the log start or a later one, and the end of an empty log. */
     long startOffset() {
         return epochs.isEmpty() ? endOffset : epochs.get(0).startOffset;

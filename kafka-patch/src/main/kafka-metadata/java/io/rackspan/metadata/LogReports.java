@@ -14,7 +14,7 @@ import java.io.DataOutput;
 import java.io.IOException;
 import java.util.List;
 
-/** The {@link LogReport}s in a broker heartbeat. A broker repeats a report until it sees it in the metadata. */
+/** The {@link LogReport}s in a broker heartbeat. A broker repeats a report until the metadata has it or a leader. */
 public final class LogReports {
 
     /** The number of reports in one heartbeat at most. The rest follows in the next one. */
@@ -53,11 +53,41 @@ public final class LogReports {
             && RecoveryRules.of(image, topic.name()).needsReport(partition, brokerId, brokerEpoch);
     }
 
-    /** Adds the reports to a heartbeat. Without reports the heartbeat stays as it is. */
+    /** Adds the reports to a heartbeat, as a broker before 4.3.1-6 does. */
     public static void into(List<Entry> entries, BrokerHeartbeatRequestData heartbeat) {
+        into(entries, List.of(), heartbeat);
+    }
+
+    /**
+     * Adds the reports to a heartbeat. Without reports the heartbeat stays as it is.
+     *
+     * @param provenEpochs the broker epochs of the processes whose data the broker provably still has
+     */
+    public static void into(List<Entry> entries, List<Long> provenEpochs, BrokerHeartbeatRequestData heartbeat) {
         if (!entries.isEmpty()) {
-            FIELD.write(heartbeat, entries, (list, out) -> TaggedField.writeList(out, list, Entry::write));
+            FIELD.write(heartbeat, entries, (list, out) -> {
+                TaggedField.writeList(out, list, Entry::write);
+                TaggedField.writeList(out, provenEpochs, (epoch, epochs) -> epochs.writeLong(epoch));
+            });
         }
+    }
+
+    /** The broker epochs that the proof in a heartbeat's reports covers. Empty if the broker does not list them. */
+    public static List<Long> provenEpochs(BrokerHeartbeatRequestData heartbeat) {
+        return FIELD.read(heartbeat, List.of(), in -> {
+            TaggedField.readList(in, Entry::read);
+            return TaggedField.readList(in, DataInput::readLong);
+        });
+    }
+
+    /**
+     * The report as it counts for a partition. A volume that went back to an earlier process has a valid proof for that
+     * process, so the proof counts only if it includes the one in which the replica was last complete.
+     */
+    public static LogReport checked(LogReport report, List<Long> provenEpochs, PartitionRegistration partition) {
+        Departure departure = partition.recovery.departure(report.replica());
+        return departure == null || provenEpochs.isEmpty() || provenEpochs.contains(departure.brokerEpoch()) ? report
+            : report.withoutProof();
     }
 
     public static List<Entry> in(BrokerHeartbeatRequestData heartbeat) {

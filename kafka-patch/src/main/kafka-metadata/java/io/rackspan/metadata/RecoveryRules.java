@@ -8,11 +8,15 @@ import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
+import org.apache.kafka.metadata.VersionRange;
 
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.protocol.Flag;
 
+import java.util.List;
+import java.util.Objects;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 /**
  * Decides which partitions of a topic keep their ELR over a change of a minimum and recover by log comparison. Brokers
@@ -24,13 +28,13 @@ import java.util.function.IntFunction;
  */
 public record RecoveryRules(short level, int declaredRacks, IntFunction<BrokerRegistration> brokers) {
 
-    /** The rules of level 0, which change nothing. */
+    /** The rules of a cluster of stock brokers, which change nothing. */
     public static final RecoveryRules STOCK = new RecoveryRules((short) 0, 1, broker -> null);
 
     public static RecoveryRules of(MetadataImage image, String topic) {
         short level = RackspanVersion.levelIn(image.features().finalizedVersions());
         if (level == 0) {
-            return STOCK;
+            return new RecoveryRules(level, 1, image.cluster()::broker);
         }
         ConfigurationsImage configs = image.configs();
         int racks = RackRules.declaredRacks(
@@ -56,13 +60,36 @@ public record RecoveryRules(short level, int declaredRacks, IntFunction<BrokerRe
         return true;
     }
 
-    /** True if a leader that is not known to be complete is chosen by comparing logs, and in no other way. */
+    /**
+     * True if a leader that is not known to be complete is chosen by comparing logs, and in no other way. At level 0
+     * that begins only when the ISR is empty.
+     */
     public boolean comparesLogs(PartitionRegistration partition) {
-        return isProtected(partition) && isSupported(partition);
+        return (level > 0 || !partition.hasLeader() && partition.isr.length == 0) && getsReports(partition);
     }
 
-    /** True if some records of the partition are promised more than stock Kafka promises. */
+    /** True if every replica reports its log when the controller compares them. */
+    boolean getsReports(PartitionRegistration partition) {
+        if (hasOwnProtection(partition)) {
+            return isSupported(partition);
+        }
+        List<BrokerRegistration> known = IntStream.of(partition.replicas).mapToObj(brokers).filter(Objects::nonNull)
+            .toList();
+        return partition.replicas.length > 1 && !known.isEmpty() && known.stream().allMatch(RecoveryRules::reportsAll);
+    }
+
+    private static boolean reportsAll(BrokerRegistration broker) {
+        VersionRange versions = broker.supportedFeatures().get(RackspanVersion.RECOVERY_FEATURE);
+        return versions != null && versions.max() >= RackspanVersion.RECOVERY_OF_ALL;
+    }
+
+    /** True if the partition's metadata tracks which replicas are complete. */
     public boolean isProtected(PartitionRegistration partition) {
+        return level > 0 && partition.replicas.length > 1 || hasOwnProtection(partition);
+    }
+
+    /** Brokers before 4.3.1-6 report only these partitions. The first departure makes a partition one of them. */
+    private boolean hasOwnProtection(PartitionRegistration partition) {
         return level > 0 && (declaredRacks > 1 || !partition.electable.isEmpty() || !partition.recovery.isEmpty());
     }
 
@@ -110,7 +137,8 @@ public record RecoveryRules(short level, int declaredRacks, IntFunction<BrokerRe
             return description;
         }
         RecoveryRules rules = of(image, topic);
-        if (!partition.hasLeader() && rules.comparesLogs(partition)) {
+        // At level 0 only the controller has the reports.
+        if (rules.level > 0 && !partition.hasLeader() && rules.comparesLogs(partition)) {
             rules.comparison(partition).status().into(description);
         }
         return Flag.PINNED.into(description, rules.level > 0 && partition.recovery.pinned());

@@ -16,7 +16,7 @@ import java.util.List;
  * them, also an election by a controller of an older build, which does not maintain this field.
  *
  * @param pinnedRacks     the highest min.insync.racks that was lowered, which older records keep; 1 if a degrade
- *                        lowered only min.insync.replicas, or for an internal topic beside protected ones; else 0
+ *                        lowered only min.insync.replicas, or if an older build has pinned it; else 0
  * @param departures      the assigned replicas that once had every acknowledged record and may not have now
  * @param leaderEpoch     the leader epoch of the suspects, the reports and the hand-over request
  * @param reports         the logs of the replicas, while the partition has no leader
@@ -103,6 +103,10 @@ public record RecoveryState(int pinnedRacks, List<Departure> departures, int lea
         if (!isEmpty()) {
             intoChange(record);
         }
+    }
+
+    static void removeFrom(Message record) {
+        FIELD.remove(record);
     }
 
     /** Adds the field to a change record, also if this state is empty, and returns the record. */

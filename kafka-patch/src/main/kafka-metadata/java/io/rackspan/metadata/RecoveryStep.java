@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.metadata;
 
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.metadata.PartitionChangeRecord;
 import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.LeaderRecoveryState;
@@ -18,8 +19,10 @@ import org.slf4j.LoggerFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+
+import static org.apache.kafka.metadata.LeaderConstants.NO_LEADER;
 
 /**
  * The part that recovery plays in one change of a partition. It records which replicas stop being complete, and it
@@ -28,36 +31,60 @@ import java.util.function.IntPredicate;
  * @param rules   the rules of the topic
  * @param cause   who asked for the change
  * @param lostLog the replica that has just been found to have started a new log, or {@link #NOBODY}
+ * @param memory  where the state is kept at level 0
  */
-public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog) {
+public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog, RecoveryMemory memory) {
 
     /** Who asked for a change. */
     public enum Cause { CONTROLLER, LEADER, OPERATOR }
 
     public static final int NOBODY = -1;
 
-    public static final RecoveryStep STOCK = new RecoveryStep(RecoveryRules.STOCK, Cause.CONTROLLER, NOBODY);
+    public static final RecoveryStep STOCK = of(RecoveryRules.STOCK);
 
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryStep.class);
 
     public static RecoveryStep of(RecoveryRules rules) {
-        return new RecoveryStep(rules, Cause.CONTROLLER, NOBODY);
+        return of(rules, new RecoveryMemory());
+    }
+
+    public static RecoveryStep of(RecoveryRules rules, RecoveryMemory memory) {
+        return new RecoveryStep(rules, Cause.CONTROLLER, NOBODY, memory);
     }
 
     public RecoveryStep byLeader() {
-        return new RecoveryStep(rules, Cause.LEADER, lostLog);
+        return new RecoveryStep(rules, Cause.LEADER, lostLog, memory);
     }
 
     public RecoveryStep byOperator() {
-        return new RecoveryStep(rules, Cause.OPERATOR, lostLog);
+        return new RecoveryStep(rules, Cause.OPERATOR, lostLog, memory);
     }
 
     public RecoveryStep withLostLog(int replica) {
-        return new RecoveryStep(rules, cause, replica);
+        return new RecoveryStep(rules, cause, replica, memory);
     }
 
     public boolean comparesLogs(PartitionRegistration partition) {
         return rules.comparesLogs(partition);
+    }
+
+    /** True if it matters to recovery that a replica of this partition starts a new log. */
+    public boolean notesLostLogs(PartitionRegistration partition) {
+        return rules.comparesLogs(partition) || !partition.hasLeader() && partition.replicas.length > 1;
+    }
+
+    /**
+     * True if the last member leaves the ISR although the cluster has no ELRs. Kafka would elect it after an unclean
+     * shutdown, whatever it has lost.
+     */
+    public boolean emptiesIsr(PartitionRegistration partition, List<Integer> uncleanlyStopped) {
+        return uncleanlyStopped != null && partition.replicas.length > 1 && rules.getsReports(partition)
+            && IntStream.of(partition.isr).allMatch(uncleanlyStopped::contains);
+    }
+
+    /** The partition with the recovery state that this controller has for it. */
+    public PartitionRegistration known(Uuid topicId, int index, PartitionRegistration stored) {
+        return rules.level() == 0 ? memory.recall(topicId, index, stored) : stored;
     }
 
     /**
@@ -71,6 +98,7 @@ public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog) {
     /**
      * Adds a replica's report to a change, which elects a leader if that was the last report needed.
      *
+     * @param partition as {@link #known}
      * @param deletion the latest one that a client ordered on the replica. Only that of a suspect counts, because
      *                 another replica may have missed an unclean election.
      */
@@ -81,7 +109,7 @@ public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog) {
             deleted = deleted.with(deletion);
         }
         partition.recovery.withReport(partition.leaderEpoch, report).withDeleted(deleted).intoChange(change);
-        finish(partition, change, replica -> rules.isAlive(partition, replica), unclean, () -> false);
+        finish(partition, change, replica -> rules.isAlive(partition, replica), unclean);
     }
 
     /** Adds a broker's deletion to a change. Returns false if it is known, or not that of the current leader. */
@@ -105,37 +133,59 @@ public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog) {
     /**
      * Completes a change to which Kafka's own rules have been applied.
      *
-     * @param isAlive     true for a replica that could become leader after the change
-     * @param unclean     true if an election may lose records
-     * @param isrSuffices true if the ISR after the change meets both minimums
+     * @param isAlive true for a replica that could become leader after the change
+     * @param unclean true if an election may lose records
      */
     public void finish(PartitionRegistration before, PartitionChangeRecord change, IntPredicate isAlive,
-                       boolean unclean, BooleanSupplier isrSuffices) {
-        // A tagged field in the change may be the first electable set of the partition.
-        if (!rules.comparesLogs(before) && (change.unknownTaggedFields().isEmpty() || !rules.isSupported(before))) {
-            return;
+                       boolean unclean) {
+        if (lostLog != NOBODY) {
+            barLostLog(before.merge(change), change);
         }
-        recordDepartures(before, change, isrSuffices.getAsBoolean());
-        PartitionRegistration after = before.merge(change);
-        if (!after.hasLeader() && rules.comparesLogs(after)
-                && elect(after, before.leaderEpoch + 1, change, isAlive, unclean)) {
-            recordDepartures(before, change, false);
+        if (rules.level() > 0) {
+            // A tagged field in the change may be the first electable set of the partition.
+            if ((rules.isProtected(before) || !change.unknownTaggedFields().isEmpty()) && rules.isSupported(before)) {
+                recover(before, change, isAlive, unclean);
+            }
+        } else if ((!before.hasLeader() || change.leader() == NO_LEADER) && rules.getsReports(before)) {
+            PartitionRegistration recalled = memory.recall(change.topicId(), change.partitionId(), before);
+            recover(recalled, change, isAlive, unclean);
+            memory.keep(recalled, change);
         }
     }
 
-    private void recordDepartures(PartitionRegistration before, PartitionChangeRecord change, boolean isrSuffices) {
+    /** Keeps Kafka's own rules from electing the new log, also where logs are not compared. */
+    private void barLostLog(PartitionRegistration after, PartitionChangeRecord change) {
+        if (after.hasLeader() || after.replicas.length == 1) {
+            return;
+        }
+        if (Replicas.contains(after.isr, lostLog)) {
+            change.setIsr(Replicas.toList(Replicas.copyWithout(after.isr, lostLog)));
+        }
+        if (Replicas.contains(after.lastKnownElr, lostLog)) {
+            change.setLastKnownElr(List.of());
+        }
+    }
+
+    private void recover(PartitionRegistration before, PartitionChangeRecord change, IntPredicate isAlive,
+                         boolean unclean) {
+        recordDepartures(before, change);
+        PartitionRegistration after = before.merge(change);
+        if (!after.hasLeader() && rules.comparesLogs(after)
+                && elect(after, before.leaderEpoch + 1, change, isAlive, unclean)) {
+            recordDepartures(before, change);
+        }
+    }
+
+    private void recordDepartures(PartitionRegistration before, PartitionChangeRecord change) {
         PartitionRegistration after = before.merge(change);
         RecoveryState valid = after.recovery.at(after.leaderEpoch);
-        // A partition that only its electable set protected returns to Kafka's elections once it is healthy.
-        boolean isOver = rules.declaredRacks() <= 1 && !valid.pinned() && after.electable.isEmpty()
-            && after.hasLeader() && isrSuffices;
         List<LogReport> reports = valid.reports().stream()
             .filter(report -> report.replica() != lostLog && Replicas.contains(after.replicas, report.replica()))
             .toList();
         // Removing a replica raises the leader epoch. Suspects stay suspects as long as nobody has led.
         RecoveryState known = before.hasLeader() || after.hasLeader() ? valid : before.recovery.at(before.leaderEpoch);
-        RecoveryState next = isOver ? RecoveryState.NONE : new RecoveryState(valid.pinnedRacks(),
-            departures(before, after, known), after.leaderEpoch, reports, valid.handOverRequest(), valid.deleted());
+        RecoveryState next = new RecoveryState(valid.pinnedRacks(), departures(before, after, known),
+            after.leaderEpoch, reports, valid.handOverRequest(), valid.deleted());
         if (!next.equals(after.recovery)) {
             next.intoChange(change);
         }
@@ -173,8 +223,11 @@ public record RecoveryStep(RecoveryRules rules, Cause cause, int lostLog) {
         LogReport winner = chosen.get();
         List<Integer> eligible = new ArrayList<>(safe.isPresent() ? LogComparison.holders(partition) : List.of());
         eligible.remove(Integer.valueOf(winner.replica()));
-        change.setLeader(winner.replica()).setIsr(List.of(winner.replica())).setEligibleLeaderReplicas(eligible)
-            .setLastKnownElr(List.of());
+        change.setLeader(winner.replica()).setIsr(List.of(winner.replica()));
+        // Without ELRs, the version of the record may not have these fields.
+        if (!eligible.isEmpty() || partition.elr.length > 0 || partition.lastKnownElr.length > 0) {
+            change.setEligibleLeaderReplicas(eligible).setLastKnownElr(List.of());
+        }
         if (!partition.electable.isEmpty()) {
             Electable.NONE.intoChange(change);
         }

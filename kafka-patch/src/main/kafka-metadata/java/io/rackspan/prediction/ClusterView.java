@@ -133,7 +133,8 @@ public record ClusterView(short level, boolean elr, SortedMap<Integer, Broker> b
      * all nodes support the comparison.
      */
     public boolean comparesLogs(Topic topic, Partition partition) {
-        return level > 0 && (partition.recovery != null || partition.pinned || !partition.electable.isEmpty() || declaredMinRacks(topic) > 1);
+        return level > 0 && (partition.replicas.size() > 1 || partition.recovery != null || partition.pinned || !partition.electable.isEmpty()
+            || declaredMinRacks(topic) > 1);
     }
 
     /** The rack of a broker; null if it is not registered, so that it is in no rack. */

@@ -30,6 +30,9 @@ public enum RackspanVersion implements FeatureVersion {
      */
     public static final String RECOVERY_FEATURE = "rackspan.recovery";
 
+    /** The version of that feature from which a broker reports the logs of all replicated partitions, at every level. */
+    public static final short RECOVERY_OF_ALL = 2;
+
     /** Listed in the same way by brokers that can take over pipelined transactions and handle combined markers. */
     public static final String TRANSACTIONS_FEATURE = "rackspan.transactions";
 

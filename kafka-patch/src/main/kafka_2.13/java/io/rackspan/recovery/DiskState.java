@@ -11,9 +11,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -22,10 +23,12 @@ import java.util.stream.Stream;
 
 /**
  * Proves that a broker lost no written data over a restart. The page cache outlives a process, so a crash loses nothing
- * as long as the kernel kept running and the log directories are the same ones. {@link LogEnds} covers the logs.
+ * as long as the kernel kept running and the log directories are the same ones. {@link LogEnds} covers the logs,
+ * and {@link MemoryEnds} a volume that went back in time.
  *
- * <p>Each log directory has a file with two lines: the broker epoch since which that has been true, and a fingerprint
- * of the kernel's boot id and of all log directories. The file needs no fsync, because it is void after a reboot.
+ * <p>Each log directory has a file with three lines: the broker epochs of the processes for which that is true, a
+ * fingerprint of the kernel's boot id and of all log directories, and the name of the last process's
+ * {@link MemoryEnds}. The file needs no fsync, because it is void after a reboot.
  */
 public final class DiskState {
 
@@ -34,6 +37,16 @@ public final class DiskState {
     private static final Logger LOG = LoggerFactory.getLogger(DiskState.class);
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
     private static final Pattern DIRECTORY_ID = Pattern.compile(" ([\\w-]{22})\\{");
+
+    private static final int MAX_EPOCHS = 100;
+
+    /** What the previous process left. */
+    record Proof(List<Long> epochs, String memoryEnds) {
+
+        long lastEpoch() {
+            return epochs.get(epochs.size() - 1);
+        }
+    }
 
     private final Map<String, Uuid> directories;
     private final Path bootId;
@@ -51,22 +64,26 @@ public final class DiskState {
     /**
      * Continues the proof of the previous incarnation or starts a new one. Call it before the broker is unfenced.
      *
-     * @return the oldest broker epoch since which no data was lost
+     * @return the broker epochs in which no data was lost, oldest first and ending with this one
      */
-    long begin(long brokerEpoch) {
+    List<Long> begin(long brokerEpoch, String memoryEnds) {
+        List<Long> former = previous().map(Proof::epochs).orElse(List.of());
+        List<Long> epochs = Stream.concat(
+            former.stream().skip(Math.max(0, former.size() + 1 - MAX_EPOCHS)).filter(epoch -> epoch < brokerEpoch),
+            Stream.of(brokerEpoch)).toList();
         try {
-            String fingerprint = fingerprint();
-            long since = Math.min(brokerEpoch, provenSince(fingerprint).orElse(brokerEpoch));
+            List<String> lines = List.of(epochs.stream().map(String::valueOf).collect(Collectors.joining(" ")),
+                fingerprint(), memoryEnds);
             for (String directory : directories.keySet()) {
-                Path temporary = Files.write(Path.of(directory, FILE_NAME + ".tmp"), List.of("" + since, fingerprint));
+                Path temporary = Files.write(Path.of(directory, FILE_NAME + ".tmp"), lines);
                 Files.move(temporary, Path.of(directory, FILE_NAME), StandardCopyOption.ATOMIC_MOVE);
             }
-            return since;
+            return epochs;
         } catch (IOException | UnsupportedOperationException e) {
-            LOG.info("Cannot maintain {} in the log directories: {}. After a crash of this broker, protected " +
+            LOG.info("Cannot maintain {} in the log directories: {}. After a crash of this broker, " +
                 "partitions may wait for all of their replicas.", FILE_NAME, e.toString());
             invalidate(directories.keySet());
-            return brokerEpoch;
+            return List.of(brokerEpoch);
         }
     }
 
@@ -97,20 +114,19 @@ public final class DiskState {
         }
     }
 
-    private OptionalLong provenSince(String fingerprint) {
-        long since = -1;
-        for (String directory : directories.keySet()) {
-            try {
-                List<String> lines = Files.readAllLines(Path.of(directory, FILE_NAME));
-                if (lines.size() != 2 || !lines.get(1).equals(fingerprint)) {
-                    return OptionalLong.empty();
-                }
-                since = Math.max(since, Long.parseLong(lines.get(0)));
-            } catch (IOException | NumberFormatException e) {
-                return OptionalLong.empty();
+    /** The proof in the files, if they all have the same one and it is about this kernel and these directories. */
+    Optional<Proof> previous() {
+        try {
+            Set<List<String>> contents = new HashSet<>();
+            for (String directory : directories.keySet()) {
+                contents.add(Files.readAllLines(Path.of(directory, FILE_NAME)));
             }
+            List<String> lines = contents.size() == 1 ? contents.iterator().next() : List.of();
+            return lines.size() != 3 || !lines.get(1).equals(fingerprint()) ? Optional.empty() : Optional.of(
+                new Proof(Stream.of(lines.get(0).split(" ", -1)).map(Long::valueOf).toList(), lines.get(2)));
+        } catch (IOException | NumberFormatException | UnsupportedOperationException e) {
+            return Optional.empty();
         }
-        return since < 0 ? OptionalLong.empty() : OptionalLong.of(since);
     }
 
     /** A copy of a directory has the same id, but another inode. The change time is no evidence: chown sets it. */

@@ -12,7 +12,6 @@ import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
-import io.rackspan.metadata.RecoveryRules;
 import io.rackspan.storage.Holes;
 import io.rackspan.storage.LogEpochs;
 import io.rackspan.storage.LogStart;
@@ -55,6 +54,7 @@ public final class LocalLogs {
     private final Set<LogEnds.Entry> missing = ConcurrentHashMap.newKeySet();
 
     private volatile Predicate<UnifiedLog> deleted = log -> false;
+    private volatile MemoryEnds memoryEnds = new MemoryEnds();
     private boolean foundAllLogs = true;
 
     /**
@@ -78,6 +78,11 @@ public final class LocalLogs {
     /** Sets what is told of each deletion, and decides whether it is stored. Call it before {@link #recover}. */
     public void onDeletion(Predicate<UnifiedLog> listener) {
         deleted = listener;
+    }
+
+    /** Sets where the log ends are recorded off the volume. Call it before {@link #recover}. */
+    public void copyEndsTo(MemoryEnds copy) {
+        memoryEnds = copy;
     }
 
     /** After {@link #recover}: true if every log of the previous process was loaded, and none is shorter. */
@@ -124,7 +129,7 @@ public final class LocalLogs {
             }
             LogStart start = new LogStart(log);
             start.keep(stored);
-            log.setObserver(new TrackedLog(log, start, current.add(log), gaps, deleted));
+            log.setObserver(new TrackedLog(log, start, current.add(log), memoryEnds.add(log), gaps, deleted));
             if (new File(log.dir(), Holes.SET_ASIDE).exists()) {
                 withSegmentsAside.add(log);
             }
@@ -138,15 +143,14 @@ public final class LocalLogs {
     private void repair(UnifiedLog log, ValidGaps gaps, FlushedOffsets offsets, MetadataImage image)
             throws IOException {
         PartitionRegistration partition = partition(log, image);
-        boolean isProtected = partition != null && partition.replicas.length > 1
-            && RecoveryRules.of(image, log.topicPartition().topic()).isProtected(partition);
+        boolean isReplicated = partition != null && partition.replicas.length > 1;
         long cleaned = offsets.cleanedOffset(log);
         Optional<ValidGaps.Gap> hole = Holes.first(log, gap -> gap.to() <= cleaned || gaps.contains(gap));
         if (hole.isPresent()) {
             DiskState.invalidate(directories);
-            if (!isProtected) {
-                LOG.warn("The log in {} lacks offsets {} to {}. The partition is not protected, so they are not "
-                    + "fetched again.", log.dir(), hole.get().from(), hole.get().to() - 1);
+            if (!isReplicated) {
+                LOG.warn("The log in {} lacks offsets {} to {}. The partition has no other replica, so they are "
+                    + "not fetched again.", log.dir(), hole.get().from(), hole.get().to() - 1);
             } else if (offsets.hasRecoveryPoints()) {
                 Holes.cut(log, hole.get(), truncate);
             } else {
@@ -157,7 +161,7 @@ public final class LocalLogs {
                 log.flush(false);
             }
         }
-        if (isProtected) {
+        if (isReplicated) {
             try {
                 LogEpochs.repair(log);
             } catch (CorruptRecordException e) {
@@ -171,7 +175,8 @@ public final class LocalLogs {
     public void track(UnifiedLog log) {
         LogEnds current = ends.get(log.parentDir());
         if (current != null) {
-            log.setObserver(new TrackedLog(log, new LogStart(log), current.add(log), new ValidGaps(log), deleted));
+            log.setObserver(new TrackedLog(log, new LogStart(log), current.add(log), memoryEnds.add(log),
+                new ValidGaps(log), deleted));
         }
     }
 

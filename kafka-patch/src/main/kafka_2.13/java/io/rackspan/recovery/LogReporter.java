@@ -30,16 +30,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Reports this broker's logs of protected partitions that have no leader, in its heartbeats.
+ * Reports this broker's logs of partitions that have no leader, in its heartbeats.
  *
  * <p>It must be installed after the BrokerMetadataPublisher. When it sees that a partition has no leader, the replica
  * has then stopped fetching and appending, so the log stays as reported for the rest of that leader epoch.
@@ -52,13 +55,20 @@ public final class LogReporter implements MetadataPublisher {
     private record View(MetadataImage image, Map<TopicIdPartition, Long> leaderless) { }
 
     /** What is known once the logs are recovered and the broker is registered. */
-    private record Incarnation(long brokerEpoch, long intactSince) { }
+    private record Incarnation(long brokerEpoch, List<Long> provenEpochs) { }
 
     private final int brokerId;
     private final Supplier<Map<String, Uuid>> directories;
     private final Function<TopicPartition, UnifiedLog> logs;
     private final boolean cleanStart;
     private final Runnable heartbeatNow;
+    private final MemoryEnds memoryEnds;
+
+    /** The broker epoch of the process that shut down cleanly, or -1. */
+    private final long cleanEpoch;
+
+    /** Reports that wait until all others had their turn. At level 0 the metadata never shows that one has arrived. */
+    private final Set<TopicIdPartition> sent = new HashSet<>();
 
     /**
      * Makes the controller treat a clean shutdown as unclean. It cannot see a removed directory by itself, because a
@@ -81,19 +91,34 @@ public final class LogReporter implements MetadataPublisher {
      */
     public LogReporter(int brokerId, Supplier<Map<String, Uuid>> directories, Function<TopicPartition, UnifiedLog> logs,
                        boolean cleanStart, Runnable heartbeatNow) {
+        this(brokerId, directories, logs, cleanStart, heartbeatNow, MemoryEnds.SHARED_MEMORY);
+    }
+
+    LogReporter(int brokerId, Supplier<Map<String, Uuid>> directories, Function<TopicPartition, UnifiedLog> logs,
+                boolean hasMarker, Runnable heartbeatNow, Path sharedMemory) {
         this.brokerId = brokerId;
         this.directories = directories;
         this.logs = logs;
-        this.cleanStart = cleanStart;
+        this.cleanStart = CleanStop.verify(directories.get().keySet()) && hasMarker;
+        this.cleanEpoch =
+            cleanStart ? directories.get().keySet().stream().mapToLong(CleanStop::epoch).min().orElse(-1) : -1;
         this.heartbeatNow = heartbeatNow;
+        this.memoryEnds = directories.get().values().stream().min(Uuid::compareTo)
+            .map(directory -> new MemoryEnds(sharedMemory, directory)).orElseGet(MemoryEnds::new);
         this.checkpoints = new Checkpoints(directories.get().keySet());
-        if (cleanStart && checkpoints.areLogsMissing()) {
+        if (hasMarker && !cleanStart) {
+            logsAreMissing = true;
+        } else if (cleanStart && checkpoints.areLogsMissing()) {
             noteLoss();
         } else {
             // The state files stay, so that the next start notices it too if this one fails.
             logsAreMissing = cleanStart && new DiskState(directories.get()).isDirectoryMissing();
         }
         checkpoints.requestRecoveryOfDamagedLogs();
+    }
+
+    public MemoryEnds memoryEnds() {
+        return memoryEnds;
     }
 
     /** Counts every replica without a log as a loss, as in release 4.3.1-3. */
@@ -113,16 +138,30 @@ public final class LogReporter implements MetadataPublisher {
             noteLoss();
         }
         checkpoints = null;
+        // A process that has shut down cleanly wrote nothing after its marker.
+        new DiskState(directories.get()).previous().filter(proof -> proof.lastEpoch() != cleanEpoch)
+            .flatMap(proof -> memoryEnds.findLoss(proof.memoryEnds(), image, brokerId, logs)).ifPresent(reason -> {
+                LOG.info("This broker cannot prove that its disks are intact, because {}.", reason);
+                DiskState.invalidate(directories.get().keySet());
+            });
     }
 
     private void noteLoss() {
-        logsAreMissing = cleanStart;
+        logsAreMissing |= cleanStart;
         DiskState.invalidate(directories.get().keySet());
     }
 
     /** Call it after log recovery and registration, before the broker asks to be unfenced. */
     public void start(long brokerEpoch) {
-        incarnation = new Incarnation(brokerEpoch, new DiskState(directories.get()).begin(brokerEpoch));
+        incarnation =
+            new Incarnation(brokerEpoch, new DiskState(directories.get()).begin(brokerEpoch, memoryEnds.name()));
+        memoryEnds.deleteFormer(directories.get().values());
+    }
+
+    /** Call it after Kafka has closed the logs. */
+    public void afterShutdown() {
+        CleanStop.record(directories.get().keySet());
+        memoryEnds.delete();
     }
 
     @Override
@@ -147,14 +186,18 @@ public final class LogReporter implements MetadataPublisher {
     /** Announces the reports in a registration, and adds those that the controller lacks to a heartbeat. */
     public void addTo(ApiMessage request) {
         if (request instanceof BrokerRegistrationRequestData registration) {
-            for (String feature : List.of(RackspanVersion.RECOVERY_FEATURE, RackspanVersion.TRANSACTIONS_FEATURE)) {
-                registration.features().add(
-                    new BrokerRegistrationRequestData.Feature().setName(feature).setMaxSupportedVersion((short) 1));
+            registration.features().add(feature(RackspanVersion.RECOVERY_FEATURE, RackspanVersion.RECOVERY_OF_ALL));
+            registration.features().add(feature(RackspanVersion.TRANSACTIONS_FEATURE, (short) 1));
+            if (logsAreMissing) {
+                Flag.LOGS_MISSING.into(registration, true).setPreviousBrokerEpoch(-1);
             }
-            Flag.LOGS_MISSING.into(registration, logsAreMissing);
         } else if (request instanceof BrokerHeartbeatRequestData heartbeat) {
             addReports(heartbeat);
         }
+    }
+
+    private static BrokerRegistrationRequestData.Feature feature(String name, short version) {
+        return new BrokerRegistrationRequestData.Feature().setName(name).setMaxSupportedVersion(version);
     }
 
     private void addReports(BrokerHeartbeatRequestData heartbeat) {
@@ -166,7 +209,7 @@ public final class LogReporter implements MetadataPublisher {
         List<LogReports.Entry> entries = new ArrayList<>();
         Map<org.apache.kafka.server.common.TopicIdPartition, Deletion> deletions = new HashMap<>();
         for (TopicIdPartition id : now.leaderless.keySet()) {
-            if (entries.size() < LogReports.MAX_PER_HEARTBEAT && isDue(now, id, own.brokerEpoch)) {
+            if (entries.size() < LogReports.MAX_PER_HEARTBEAT && isDue(now, id, own.brokerEpoch) && sent.add(id)) {
                 addEntry(entries, now, id, own);
                 Optional.ofNullable(logs.apply(id.topicPartition())).flatMap(log -> log.observer().start())
                     .ifPresent(start -> deletions.put(
@@ -174,7 +217,10 @@ public final class LogReporter implements MetadataPublisher {
                         start.deletion()));
             }
         }
-        LogReports.into(entries, heartbeat);
+        if (entries.size() < LogReports.MAX_PER_HEARTBEAT) {
+            sent.clear();
+        }
+        LogReports.into(entries, own.provenEpochs, heartbeat);
         DeletionReports.into(deletions, heartbeat);
     }
 
@@ -223,7 +269,7 @@ public final class LogReporter implements MetadataPublisher {
         List<LogReport.Epoch> epochs = log.leaderEpochCache().epochEntries().stream()
             .map(entry -> new LogReport.Epoch(entry.epoch(), entry.startOffset())).toList();
         LogReport report =
-            new LogReport(brokerId, own.brokerEpoch, own.intactSince, log.logEndOffset(), epochs, cleanStart)
+            new LogReport(brokerId, own.brokerEpoch, own.provenEpochs.get(0), log.logEndOffset(), epochs, cleanStart)
                 .from(Math.max(log.logStartOffset(), now.leaderless.get(id)));
         int leaderEpoch = now.image.topics().getPartition(id.topicId(), id.partition()).leaderEpoch;
         entries.add(new LogReports.Entry(id.topicId(), id.partition(), leaderEpoch, directory, report));

@@ -20,8 +20,8 @@ import java.util.function.Predicate;
  *
  * @param deleted is told of each deletion, and returns true if the partition is protected
  */
-record TrackedLog(UnifiedLog log, LogStart logStart, LogEnds.Entry end, ValidGaps gaps, Predicate<UnifiedLog> deleted)
-    implements LogObserver {
+record TrackedLog(UnifiedLog log, LogStart logStart, LogEnds.Entry end, MemoryEnds.Entry endInMemory, ValidGaps gaps,
+                  Predicate<UnifiedLog> deleted) implements LogObserver {
 
     @Override
     public Optional<LogStart> start() {
@@ -38,16 +38,20 @@ record TrackedLog(UnifiedLog log, LogStart logStart, LogEnds.Entry end, ValidGap
     @Override
     public void afterAppend(long endOffset) {
         end.set(endOffset);
+        endInMemory.afterAppend(endOffset);
     }
 
     @Override
     public void beforeTruncation() {
         end.set(0);
+        endInMemory.set(0);
     }
 
     @Override
     public void afterTruncation() throws IOException {
-        end.set(ValidGaps.storedEnd(log));
+        long endOffset = ValidGaps.storedEnd(log);
+        end.set(endOffset);
+        endInMemory.set(endOffset);
         logStart.afterTruncation();
     }
 
@@ -63,6 +67,7 @@ record TrackedLog(UnifiedLog log, LogStart logStart, LogEnds.Entry end, ValidGap
 
     @Override
     public void afterRename() {
+        endInMemory.afterRename();
         String name = log.dir().getName();
         if (name.endsWith(UnifiedLog.DELETE_DIR_SUFFIX) || name.endsWith(UnifiedLog.STRAY_DIR_SUFFIX)) {
             end.release(true);

@@ -67,6 +67,7 @@ public final class ControllerFixture implements AutoCloseable {
     public Uuid topic;
     /** True makes brokers register as those of build 1, which neither report their logs nor hold the high watermark for an ELR. */
     public boolean registersBuild1 = false;
+    public short recoveryVersion = RackspanVersion.RECOVERY_OF_ALL;
     /** The controller may hold the response to an election for half of this time. */
     public volatile int electionTimeoutMs = 0;
     public String topicName = "t";
@@ -114,7 +115,7 @@ public final class ControllerFixture implements AutoCloseable {
         Map<String, Short> features = new HashMap<>(Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1, FEATURE,
             registersBuild1 ? RackspanVersion.RSV_2.featureLevel() : RackspanVersion.LATEST_PRODUCTION.featureLevel()));
         if (!registersBuild1)
-            features.put(RackspanVersion.RECOVERY_FEATURE, (short) 1);
+            features.put(RackspanVersion.RECOVERY_FEATURE, recoveryVersion);
         register(broker, rack, afterCleanShutdown, features);
     }
 

@@ -53,7 +53,7 @@ final class SimulatedRequests {
             features.put(RackspanVersion.FEATURE_NAME, RackspanVersion.LATEST_PRODUCTION.featureLevel());
         }
         if (!stock && withRecovery) {
-            features.put(RackspanVersion.RECOVERY_FEATURE, (short) 1);
+            features.put(RackspanVersion.RECOVERY_FEATURE, RackspanVersion.RECOVERY_OF_ALL);
         }
         BrokerRegistrationRequestData request = new BrokerRegistrationRequestData().setBrokerId(broker)
             .setFeatures(QuorumControllerIntegrationTestUtils.brokerFeaturesPlusFeatureVersions(

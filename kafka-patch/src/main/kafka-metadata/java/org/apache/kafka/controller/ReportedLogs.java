@@ -24,6 +24,7 @@ import java.util.Set;
 /**
  * Writes the log reports and deletions of a heartbeat into the metadata of their partitions. There they outlive a
  * controller failover, and brokers can read them. A report that is out of date is dropped; its broker sends another.
+ * At level 0 the reports go to the controller's memory, and only an election causes a record.
  */
 final class ReportedLogs {
 
@@ -35,19 +36,21 @@ final class ReportedLogs {
         List<PartitionChangeRecord> changes = new ArrayList<>();
         Map<TopicIdPartition, Deletion> deletions = DeletionReports.in(heartbeat);
         Set<TopicIdPartition> seen = new HashSet<>();
+        List<Long> provenEpochs = LogReports.provenEpochs(heartbeat);
         for (LogReports.Entry entry : LogReports.in(heartbeat)) {
-            PartitionRegistration partition = partitions.getPartition(entry.topicId(), entry.partition());
+            PartitionRegistration stored = partitions.getPartition(entry.topicId(), entry.partition());
             TopicIdPartition id = new TopicIdPartition(entry.topicId(), entry.partition());
-            if (partition == null || !seen.add(id)) {
+            if (stored == null || !seen.add(id)) {
                 continue;
             }
             String topic = partitions.getTopic(entry.topicId()).name();
             RecoveryStep step = partitions.recovery(topic);
+            PartitionRegistration partition = step.known(entry.topicId(), entry.partition(), stored);
             if (step.rules().needsReport(partition, heartbeat.brokerId(), heartbeat.brokerEpoch())
                 && isCurrent(entry, partition, heartbeat)) {
                 PartitionChangeRecord change = changeOf(id);
-                step.addReport(partition, change, entry.report(), deletions.getOrDefault(id, Deletion.NONE),
-                    configs.uncleanLeaderElectionEnabledForTopic(topic));
+                step.addReport(partition, change, LogReports.checked(entry.report(), provenEpochs, partition),
+                    deletions.getOrDefault(id, Deletion.NONE), configs.uncleanLeaderElectionEnabledForTopic(topic));
                 changes.add(change);
             }
         }
@@ -59,6 +62,7 @@ final class ReportedLogs {
                 changes.add(change);
             }
         });
+        changes.removeIf(PartitionChangeBuilder::changeRecordIsNoOp);
         return changes.stream().map(change -> new ApiMessageAndVersion(change,
             features.metadataVersionOrThrow().partitionChangeRecordVersion())).toList();
     }

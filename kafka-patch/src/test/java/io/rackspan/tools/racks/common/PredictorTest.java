@@ -101,9 +101,10 @@ final class PredictorTest {
     }
 
     @Test
-    void anUncleanElectionServesAndIsNotSafe() throws UsageException {
+    void anUncleanElectionAtLevel0ServesAndIsNotSafe() throws UsageException {
         Map<String, String> own = Map.of("unclean.leader.election.enable", "true");
-        Prediction p = Views.without(one("ab", own, Views.partition(List.of(1, 2), 1)), "a", false);
+        Prediction p = Views.without(Views.of(0, true, "ab", List.of(new Voter(9, "x", true)),
+            Views.topic("t", own, Views.partition(List.of(1, 2), 1))), "a", false);
         assertAnswers(p, YES, YES, NO, NO);
         assertEquals(2, p.leader());
     }

@@ -74,7 +74,8 @@ final class SimulatedLogs {
         }
         return new BrokerRegistration.Builder().setId(broker).setEpoch(brokerEpoch(broker))
             .setIncarnationId(Uuid.ONE_UUID).setFenced(!isActive.test(broker))
-            .setSupportedFeatures(Map.of(RackspanVersion.RECOVERY_FEATURE, VersionRange.of((short) 0, (short) 1)))
+            .setSupportedFeatures(Map.of(RackspanVersion.RECOVERY_FEATURE,
+                VersionRange.of((short) 0, view.level() == 0 ? 1 : RackspanVersion.RECOVERY_OF_ALL)))
             .build();
     }
 }

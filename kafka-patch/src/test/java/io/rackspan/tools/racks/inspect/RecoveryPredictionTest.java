@@ -107,12 +107,13 @@ final class RecoveryPredictionTest {
     }
 
     @Test
-    void logsAreComparedForDeclaredRacksASetOrAPin() throws UsageException {
-        Partition plain = Views.partition(ALL);
+    void logsAreComparedForSeveralReplicasDeclaredRacksASetOrAPin() throws UsageException {
+        assertTrue(comparesLogs(view("abc", Map.of(), Views.partition(ALL))));
+        Partition plain = Views.partition(List.of(1));
         assertFalse(comparesLogs(view("abc", Map.of(), plain)));
         assertTrue(comparesLogs(view("abc", TWO_RACKS, plain)));
         assertTrue(comparesLogs(view("abc", degradedFrom("2"), plain)));
-        assertTrue(comparesLogs(view("abc", Map.of(), plain.withElectable(Electable.of(ALL)))));
+        assertTrue(comparesLogs(view("abc", Map.of(), plain.withElectable(Electable.of(List.of(1))))));
         assertTrue(comparesLogs(view("abc", Map.of(), plain.withRecovery(true, null))));
         assertFalse(comparesLogs(PlannedSettings.atLevel(view("abc", TWO_RACKS, plain), (short) 0)));
         assertTrue(comparesLogs(
@@ -133,7 +134,7 @@ final class RecoveryPredictionTest {
             "a", false);
         assertEquals(List.of(UNKNOWN, NO, NO), List.of(compared.readable(), compared.electable(), compared.safe()));
         assertEquals(-1, compared.leader());
-        assertEquals(2, Views.without(view("abc", Map.of(UNCLEAN, "true"), partition), "a", false).leader());
+        assertEquals(-1, Views.without(view("abc", Map.of(UNCLEAN, "true"), partition), "a", false).leader());
     }
 
     @Test

@@ -255,7 +255,7 @@ final class RecoverVerbTest {
         CapturedOutput output = recover(ELECT + " --allow-empty-disk");
         assertEquals(1, output.exitCode());
         assertEquals(List.of(), cluster.requested);
-        output.assertContains("Logs are not compared", "Kafka's own unclean election", "even one with an empty disk",
+        output.assertContains("shows no logs", "Kafka's own unclean election", "even one with an empty disk",
             "elect BEFORE its broker starts on a new disk", "discards the records that it lacks",
             "kafka-leader-election.sh --bootstrap-server kafka:9092 --election-type unclean --topic plain "
                 + "--partition 3");

@@ -31,7 +31,7 @@ record LeaderlessPartition(TopicPartition id, List<Integer> replicas, List<Integ
         /** Replicas are running, but the controller cannot choose one until they have reported their logs. */
         REPORTS_PENDING,
         NO_REPLICA_RUNNING,
-        /** Kafka's own election rules apply. */
+        /** The metadata has no logs. At level 0 the controller may still compare them. */
         LOGS_NOT_COMPARED;
 
         @Override

@@ -41,15 +41,15 @@ final class RecoverExplanation {
             case EMPTY_DISK, LOSS_POSSIBLE -> "No running replica is known to have every acknowledged record.";
             case REPORTS_PENDING -> "The running replicas have not all reported their logs yet.";
             case NO_REPLICA_RUNNING -> "No replica is running.";
-            case LOGS_NOT_COMPARED -> "No in-sync or eligible replica is available. Logs are not compared: the "
-                + "partition is not protected by min.insync.racks or an electable set, or a node runs an older build.";
+            case LOGS_NOT_COMPARED -> "No in-sync or eligible replica is available. The controller shows no logs: "
+                + "rackspan.version is 0, the partition has one replica, or a node runs an older build.";
         };
     }
 
     private static String awaited(LeaderlessPartition partition) {
         if (partition.finding() == Finding.LOGS_NOT_COMPARED) {
-            return partition.awaited().isEmpty() ? "the last known leader."
-                : brokers(partition.awaited(), "or") + ", as in Apache Kafka.";
+            return (partition.awaited().isEmpty() ? "the last known leader" : brokers(partition.awaited(), "or"))
+                + ". After a crash or a loss of data, all replicas can be needed.";
         }
         String awaited = partition.awaited().isEmpty() ? "the controller" : brokers(partition.awaited(), "and");
         return awaited + "." + (partition.complete().isEmpty() ? ""
@@ -74,8 +74,8 @@ final class RecoverExplanation {
             case EMPTY_DISK, LOSS_POSSIBLE -> "--elect would choose " + choice(outcome);
             case REPORTS_PENDING -> "No replica can be elected until the reports arrive.";
             case NO_REPLICA_RUNNING -> "No replica can be elected until one is running.";
-            case LOGS_NOT_COMPARED -> "--elect does not apply. Kafka's own unclean election does: it picks a running "
-                + "replica without looking at its log, even one with an empty disk.";
+            case LOGS_NOT_COMPARED -> "--elect does not apply. Kafka's own unclean election does: it can pick any "
+                + "running replica, even one with an empty disk.";
         };
     }
 

@@ -206,10 +206,11 @@ final class RecoverReport {
     }
 
     private void addKafkaElection(List<String> steps, LeaderlessPartition example) {
-        steps.add("Where logs are not compared and a disk is lost, elect BEFORE its broker starts on a new disk. "
-            + "Kafka can elect that empty replica, which discards ALL records.");
-        steps.add("If you cannot wait, Kafka's unclean election picks the first running replica and discards the "
-            + "records that it lacks. Check the disks, then run for example:");
+        steps.add("If a controller runs stock Kafka or an older build and a disk is lost, elect BEFORE its broker "
+            + "starts on a new disk. That controller can elect the empty replica, which discards ALL records.");
+        steps.add("If you cannot wait, Kafka's unclean election picks the longest running log, or beside such nodes "
+            + "the first running replica, and discards the records that it lacks. Check the disks, then run for "
+            + "example:");
         steps.add("  kafka-leader-election.sh " + options.connection() + " --election-type unclean --topic "
             + example.id().topic() + " --partition " + example.id().partition());
     }
