@@ -22,11 +22,12 @@ from harness.faults.process import heal, reported
 from harness.hosts.host import ProcessState
 from harness.recording.log_files import Loss, Tail, loss, recovery_points
 
-__all__ = ["CLEAN", "DISK_STATE", "POINTS", "lose_unflushed", "power_cut", "rack_power_cut"]
+__all__ = ["CLEAN", "DISK_STATE", "POINTS", "SEGMENT_LIST", "lose_unflushed", "power_cut", "rack_power_cut"]
 
 CLEAN = ".kafka_cleanshutdown"
 DISK_STATE = ".rackspan_disk_state"
 POINTS = "recovery-point-offset-checkpoint"
+SEGMENT_LIST = ".rackspan-segments.deleted"
 
 
 @contextmanager
@@ -133,4 +134,6 @@ def _script(data_dir: str, lost: Loss) -> str:
         for path, begin, end in lost.zeroed
     ]
     lines += [f"rm -f -- {shlex.quote(path)}" for path in lost.removed]
+    # These lists name flushed segments, which no real power cut shortens. They are not flushed themselves.
+    lines.append(f"rm -f -- */{SEGMENT_LIST}")
     return "\n".join(lines)

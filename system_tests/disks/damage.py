@@ -1,4 +1,4 @@
-"""Damage to the files of a stopped replica that its broker does not notice."""
+"""Damage to the files of a stopped replica that its broker does not notice until a consumer reads it."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from kafka.record.util import calc_crc32c
+
+from harness.faults.power import SEGMENT_LIST
 
 RECORDS, RECORD_BYTES, SEGMENT_BYTES = 12, 250_000, 1 << 20  # Segments start at 0, 4 and 8. A batch has one record.
 _PER_SEGMENT = 4
@@ -26,7 +28,8 @@ class Damage:
     offsets: tuple[int, int]
 
     def apply(self, folder: Path) -> None:
-        """Rewrites the segment, or deletes it if nothing is left."""
+        """Rewrites the segment, or deletes it if nothing is left. The log has no list, as after an upgrade."""
+        (folder / SEGMENT_LIST).unlink(missing_ok=True)
         base = self.first - self.first % _PER_SEGMENT
         file = folder / f"{base:020}.log"
         data = file.read_bytes()

@@ -10,6 +10,7 @@ from confluent_kafka.admin import AdminClient
 
 from harness.cluster.node import KafkaNode
 from harness.common.wait import wait_for
+from harness.faults.power import SEGMENT_LIST
 from system_tests.lib import acks, expect, outages
 from system_tests.lib.base import RackTest
 from system_tests.lib.electable_set import is_led
@@ -31,6 +32,7 @@ class ShrinkingLogs(RackTest):
             writers.add("rolling", [[1, 2]], "all", segment_ms=500, **TWO_SITES)
             wait_for("four segments", partial(succeeds, node, "test $(ls rolling-0/*.log | wc -l) -ge 4"), SECONDS)
             hole = "truncate --size=0 $(ls rolling-0/*.log | sed -n 2p)"
+            hole += f" && rm -f rolling-0/{SEGMENT_LIST}"  # As if that segment had not been flushed.
             tail = "truncate --size=-10 $(find rolling-0/*.log -size +0 | tail -n 1)"
             for damage in (hole, tail):
                 writers.wait_writable()

@@ -195,6 +195,14 @@ public final class Purges {
         }
     }
 
+    /** The log is about to get another replica's segments below this offset, and so that replica's purges. */
+    public synchronized void beforeRepair(long endOffset) throws IOException {
+        if (log != null) {
+            store(new Offsets(Math.max(offsets.end, endOffset), 0));
+            copying.clear();
+        }
+    }
+
     /** On the copy in another log directory, before an append. Kafka does not clean the source during a move. */
     public void beforeMove(Purges source) {
         if (log != null) {

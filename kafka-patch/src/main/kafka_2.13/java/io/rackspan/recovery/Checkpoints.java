@@ -8,15 +8,19 @@ import org.apache.kafka.storage.internals.checkpoint.OffsetCheckpointFile;
 import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
+import io.rackspan.storage.SegmentList;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 import java.io.File;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
@@ -37,14 +41,32 @@ final class Checkpoints {
     /** Empty if a file is damaged. */
     private final Optional<Map<TopicPartition, Long>> highWatermarks;
 
+    /** The offset up to which each log is known to have had records. */
+    private final Map<TopicPartition, Long> formerEnds;
+
+    /** True if a log has lost segments before its last one. */
+    private final boolean hasLostSegments;
+
     Checkpoints(Collection<String> directories) {
         this.directories = List.copyOf(directories);
         this.highWatermarks = read(HIGH_WATERMARKS);
+        this.formerEnds = new HashMap<>(read(RECOVERY_POINTS).orElse(Map.of()));
+        formerEnds.replaceAll((partition, point) ->
+            Math.max(point, highWatermarks.orElse(Map.of()).getOrDefault(partition, 0L)));
+        formerEnds.forEach((partition, end) -> {
+            if (end > 0 && directories.stream().noneMatch(directory -> folder(directory, partition).exists())) {
+                warnOfLostEnd(partition, "is missing", end);
+            }
+        });
+        this.hasLostSegments = directories.stream().map(directory -> new File(directory).listFiles())
+            .filter(Objects::nonNull).flatMap(Arrays::stream)
+            .filter(folder -> folder.getName().matches(".+-\\d+")).anyMatch(SegmentList::hasNewLoss);
     }
 
     /** After a clean shutdown, which stores every log end as a recovery point: true if a log is gone or shorter. */
     boolean areLogsMissing() {
-        if (directories.stream().anyMatch(directory -> new File(directory, RECOVERY_POINTS).length() == 0)) {
+        if (hasLostSegments
+            || directories.stream().anyMatch(directory -> new File(directory, RECOVERY_POINTS).length() == 0)) {
             return true;
         }
         return read(RECOVERY_POINTS).map(points -> points.entrySet().stream()
@@ -75,12 +97,23 @@ final class Checkpoints {
         }
     }
 
-    /** True if a recovered log ends before its checkpointed high watermark. */
+    /** True if a recovered log ends before its checkpointed high watermark, or has lost earlier segments. */
     boolean isAnyLogTruncated(Function<TopicPartition, UnifiedLog> logs) {
-        return highWatermarks.map(offsets -> offsets.entrySet().stream().anyMatch(offset -> {
+        formerEnds.forEach((partition, end) -> {
+            UnifiedLog log = logs.apply(partition);
+            if (log != null && log.logEndOffset() < end) {
+                warnOfLostEnd(partition, "ends before offset " + log.logEndOffset(), end);
+            }
+        });
+        return hasLostSegments || highWatermarks.map(offsets -> offsets.entrySet().stream().anyMatch(offset -> {
             UnifiedLog log = logs.apply(offset.getKey());
             return log != null && log.logEndOffset() < offset.getValue();
         })).orElse(true);
+    }
+
+    private static void warnOfLostEnd(TopicPartition partition, String state, long formerEnd) {
+        LOG.warn("The log of {} {}, although it had records up to offset {}. They are fetched again if another replica "
+            + "has them, and are otherwise gone.", partition, state, formerEnd - 1);
     }
 
     private long endOffset(TopicPartition partition) {

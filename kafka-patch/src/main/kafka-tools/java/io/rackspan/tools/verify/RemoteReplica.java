@@ -24,7 +24,7 @@ import java.util.Set;
 import java.util.function.IntConsumer;
 
 /**
- * Reads a leader or a follower with the requests and the permissions of a consumer.
+ * Reads a leader or a follower with the permissions of a consumer, but also gets the damage that is kept from those.
  *
  * @param onRead receives the size of each fetch, and may block
  */
@@ -78,7 +78,8 @@ record RemoteReplica(TopicIdPartition id, Connection connection, IntConsumer onR
         int limit = maxBytes;
         for (int attempt = 0; attempt < MAX_THROTTLED; attempt++) {
             var response = (FetchResponseData) connection.send(FetchRequest.Builder
-                .forConsumer(ApiKeys.FETCH.latestVersion(), 0, 0, Map.of(id.topicPartition(), wanted))
+                .forReplica(ApiKeys.FETCH.latestVersion(), FetchRequest.DEBUGGING_CONSUMER_ID, -1, 0, 0,
+                    Map.of(id.topicPartition(), wanted))
                 .isolationLevel(isolation).setMaxBytes(limit));
             require(response.errorCode(), Set.of(Errors.NONE));
             if (!response.responses().isEmpty()) {
