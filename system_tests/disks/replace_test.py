@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from harness.cluster.node import KafkaNode
 from harness.cluster.server_properties import AUTO_JOIN
 from harness.common.wait import wait_for
@@ -43,6 +45,7 @@ class Replace(RackTest):
         a1, b1 = kafka.kafka.select("brokers")
         for node in (a1, emptied):
             format_new_disk(kafka, node)
+        outvote(kafka, complete, stale, emptied)
         kafka.kafka.start(["a1", stale.name, emptied.name])
         assert "Recover from lost metadata" in start_fails(kafka, b1.name, LOST_METADATA)
         assert kafka.kafka.node_states(["b1"]) == {"b1": "failed"}
@@ -89,6 +92,20 @@ def format_new_disk(kafka: KafkaRacks, node: KafkaNode) -> None:
     cluster = ("--cluster-id", kafka.kafka.state.cluster_id, "--config", node.properties_file)
     done = node.tool("kafka-storage.sh", "format", *cluster, "--no-initial-controllers", "--ignore-formatted")
     assert done.code == 0, done
+
+
+def outvote(kafka: KafkaRacks, complete: KafkaNode, stale: KafkaNode, emptied: KafkaNode) -> None:
+    """Starts the stale and the emptied voter, which wait for the complete one, and ends that as the warning says."""
+    won = "Completed transition to Leader"
+    elections = len(kafka.logged("controllers", won))
+    stale.start()
+    emptied.start()
+    waits = rf"because the controllers \[{complete.node.id}\] may have"
+    warnings = wait_for(f"{emptied.name} to explain its wait", lambda: kafka.logged(emptied.name, waits), 120, every=1)
+    assert len(kafka.logged("controllers", won)) == elections, "an empty voter has helped a stale one to win"
+    command = re.search(r": (rm \S+) ", warnings[-1])
+    assert command is not None, warnings
+    emptied.host.run(command[1].split())
 
 
 def use_bootstrap_servers(node: KafkaNode) -> None:

@@ -52,13 +52,13 @@ class FailedStart(RackTest):
             assert re.search(level, kafka.tool("kafka-features.sh", "describe"))
 
     @matrix(stock=[False, True])  # type: ignore[untyped-decorator]
-    def test_a_defeated_candidate_starts_after_the_last_active_controller(self, stock: bool) -> None:
+    def test_a_defeated_candidate_beside_a_new_disk_stops_only_stock_kafka(self, stock: bool) -> None:
         """The candidate resumes its lost election, and a voter that knows the epoch but no leader rejects that."""
         distribution = "stock" if stock else ""
         spec = self.spec(
             "a:1", distribution=distribution, controllers=3, features={"kraft.version": 0}, settings=PATIENT
         )
-        with self.racks(spec, [*outages.ALLOWED, EXITS], shared=False) as kafka:
+        with self.racks(spec, [*outages.ALLOWED, *([EXITS] if stock else [])], shared=False) as kafka:
             self.topics(kafka).create("orders", [[1]])
             sent = self.produce(kafka, "before", "orders")
             expect.all_acknowledged(sent, 20)
@@ -75,7 +75,10 @@ class FailedStart(RackTest):
             emptied.start()
             wait_for(f"{emptied.name} to listen", lambda: _starts(kafka, emptied) > started, outages.SECONDS)
             candidate.start()
-            wait_exit(candidate, "Received unexpected invalid request error")
+            if stock:
+                wait_exit(candidate, "Received unexpected invalid request error")
+            else:
+                wait_for("a rejection", lambda: kafka.logged(emptied.name, "with illegal epoch"), outages.SECONDS)
 
             kafka.kafka.start([active.name, "a1"])
             kafka.kafka.start(candidate.name)

@@ -5,18 +5,16 @@ disks/replace_test.py returns to the log of a controller, after a broker has ser
 
 from __future__ import annotations
 
-import json
 import re
 
 from harness.admin.reassignment import lead, reassign
-from harness.cluster.node import KafkaNode
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import Acks
 from harness.recording.log_files import METADATA
 from harness.recording.segment_files import segments
 from harness.recording.segments import parse
-from system_tests.disks.replace_test import format_new_disk
+from system_tests.disks.replace_test import format_new_disk, outvote
 from system_tests.disks.verify_test import verify
 from system_tests.lib import acks, backups, expect, outages, transactions, wire
 from system_tests.lib.base import RackTest
@@ -98,13 +96,12 @@ class LostMetadata(RackTest):
             transactions.expect_committed(self, kafka, "old", 3)
 
     def test_a_controller_keeps_its_log_until_the_operator_replaces_it(self) -> None:
-        """A stale and an emptied controller outvote the complete one, which later takes over their history."""
+        """The operator lets two controllers outvote the complete one, which later takes over their history."""
         spec = self.spec("a:1", controllers=3, features={"kraft.version": 0}, settings=acks.CALM)
         with self.racks(spec, _ALLOWED, shared=False) as kafka:
             self.topics(kafka).create("old", [[1]])
             sent = self._write(kafka, "old", "old")
-            # A defeated candidate can exit beside an emptied voter: see failed_start_test.py.
-            stale, emptied = sorted(map(kafka.node, standby(kafka)), key=_is_defeated_candidate)
+            stale, emptied = map(kafka.node, standby(kafka))
             (complete,) = (n for n in kafka.kafka.select("controllers") if n not in (stale, emptied))
             commit_file = f"{complete.data_dir}/rackspan-metadata-commit"
             before = complete.host.read(commit_file)
@@ -112,6 +109,7 @@ class LostMetadata(RackTest):
             wait_for("the partition to lose its leader", lambda: complete.host.read(commit_file) != before, SECONDS)
             kafka.kafka.kill("all")
             format_new_disk(kafka, emptied)
+            outvote(kafka, complete, stale, emptied)
             kafka.kafka.start(["a1", stale.name, emptied.name])
             log = segments(complete, METADATA)
             advice = start_fails(kafka, complete.name, LOST_METADATA)
@@ -137,12 +135,6 @@ class LostMetadata(RackTest):
         """The topic accepts writes and has kept its records."""
         kafka.kafka.wait_in_sync(SECONDS)
         expect.once_each([sent, self._write(kafka, f"{topic}-again", topic)], self.read(kafka, topic))
-
-
-def _is_defeated_candidate(node: KafkaNode) -> bool:
-    """True if the controller voted for another than the leader. Of three voters, that can only be one."""
-    state = json.loads(node.host.read(node.quorum_state_file))
-    return state["votedId"] not in (state["leaderId"], -1)
 
 
 def _accept_loss(kafka: KafkaRacks) -> None:

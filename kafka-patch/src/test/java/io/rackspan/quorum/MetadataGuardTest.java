@@ -42,10 +42,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.mockito.ArgumentMatchers.any;
-import static org.mockito.ArgumentMatchers.anyBoolean;
 import static org.mockito.Mockito.inOrder;
-import static org.mockito.Mockito.never;
-import static org.mockito.Mockito.verify;
 
 /** The guard of a broker. At first its log has changes of the epochs 1, 1, 3, 3, 3, and offset 3 is committed. */
 final class MetadataGuardTest {
@@ -64,7 +61,6 @@ final class MetadataGuardTest {
     void commitAndRestart() throws IOException {
         file = directory.resolve(CommitFile.NAME);
         node = new GuardedLog(directory, BROKER);
-        node.guard.setActive(true, 0);
         node.appendChanges(1, 1, 3, 3, 3);
         node.commit(4);
         restart(BROKER);
@@ -309,14 +305,13 @@ final class MetadataGuardTest {
     }
 
     @Test
-    void levelZeroIsNotGuarded() throws IOException {
-        node.guard.setActive(false, 3);
-        restart(COMBINED);
-        assertEquals(2, node.log.truncateToEndOffset(new OffsetAndEpoch(2, 1)));
-        node.log.appendAsLeader(batch(2, 4, topic("new")), 4);
-        node.commit(3);
-        verify(node.raw, never()).flush(anyBoolean());
-        assertFalse(Files.exists(file));
+    void onlyALogThatHasLostACommittedChangeLacksOne() throws IOException {
+        node.raw.truncateTo(4);
+        restart(CONTROLLER);
+        assertFalse(node.guard.lacksCommittedChange());
+        node.raw.truncateTo(3);
+        restart(CONTROLLER);
+        assertTrue(node.guard.lacksCommittedChange());
     }
 
     @Test

@@ -17,8 +17,6 @@ import org.apache.kafka.raft.LogOffsetMetadata;
 import org.apache.kafka.server.ProcessRole;
 import org.apache.kafka.server.common.OffsetAndEpoch;
 
-import io.rackspan.common.RackspanVersion;
-
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -43,7 +41,7 @@ import scala.jdk.javaapi.CollectionConverters;
 /**
  * Stops a node whose quorum has lost a committed {@linkplain MetadataChanges change}, before the node applies the other
  * history and truncates or deletes logs. Raft never replaces a committed record, and only a replacement stops the node.
- * A controller that is merely behind does not. A node that keeps nothing by stopping only warns. Active from level 1.
+ * A controller that is merely behind does not. A node that keeps nothing by stopping only warns.
  */
 public final class MetadataGuard implements MetadataPublisher {
 
@@ -73,18 +71,17 @@ public final class MetadataGuard implements MetadataPublisher {
 
     /** The offset at which the next search for changes ends. */
     private long searchedEnd;
+    private boolean isClosed;
 
     /** Only the Raft thread uses it. */
     private boolean hasUnflushedAppend;
-    private volatile boolean isActive;
 
     public MetadataGuard(String metadataLogDir, String clusterId, Log log) {
         this.log = log;
         this.clusterId = clusterId;
         file = new CommitFile(Path.of(metadataLogDir), clusterId);
         committed = file.read().orElse(null);
-        isActive = committed != null;
-        if (isActive && !file.isSealed(committed)) {
+        if (committed != null && !file.isSealed(committed)) {
             if (!hasCommittedChange()) {
                 LOG.warn("{} is newer than the metadata log, as in a copy of a running node. This node cannot check "
                     + "that the controllers have the records in between.", file.path());
@@ -106,7 +103,7 @@ public final class MetadataGuard implements MetadataPublisher {
 
     private void remember(Optional<OffsetAndEpoch> change) {
         committed = change.orElse(null);
-        if (isActive) {
+        if (!isClosed) {
             change.ifPresentOrElse(file::write, file::delete);
         }
     }
@@ -127,7 +124,7 @@ public final class MetadataGuard implements MetadataPublisher {
                     // Kafka's leader counts its own copy before it flushes. That commits a record only if it is the
                     // only voter, whose reset would then take back what the brokers have already applied.
                     boolean isOnlyVoter = hasUnflushedAppend;
-                    if (isOnlyVoter && isActive) {
+                    if (isOnlyVoter) {
                         invoke(type.getMethod("flush", boolean.class), raftLog, false);
                     }
                     beforeCommit(((LogOffsetMetadata) args[0]).offset(), isOnlyVoter);
@@ -151,7 +148,7 @@ public final class MetadataGuard implements MetadataPublisher {
             throw wentBack("the active controller's log differs from offset " + offset);
         }
         // The node would load that snapshot, and then skip the quorum's records below its end.
-        if (isActive && latestSnapshot.orElse(null) instanceof OffsetAndEpoch end && offset < end.offset()) {
+        if (latestSnapshot.orElse(null) instanceof OffsetAndEpoch end && offset < end.offset()) {
             throw lost("This node has a snapshot up to offset " + end.offset() + ", but the active controller's log "
                 + "differs from offset " + offset);
         }
@@ -191,7 +188,12 @@ public final class MetadataGuard implements MetadataPublisher {
     }
 
     private boolean isGuarding() {
-        return isActive && committed != null;
+        return committed != null;
+    }
+
+    /** True if the log has lost a change that this node saw committed. */
+    public synchronized boolean lacksCommittedChange() {
+        return isGuarding() && !hasCommittedChange();
     }
 
     /** A snapshot does not tell which records it has replaced, so it counts as having the change. */
@@ -304,28 +306,14 @@ public final class MetadataGuard implements MetadataPublisher {
         return "MetadataGuard";
     }
 
+    /** The guard needs no image. It is a publisher so that the metadata loader closes it. */
     @Override
     public void onMetadataUpdate(MetadataDelta delta, MetadataImage image, LoaderManifest manifest) {
-        boolean isWanted = RackspanVersion.levelIn(image.features().finalizedVersions()) > 0;
-        if (isWanted != isActive) {
-            setActive(isWanted, image.offset());
-        }
-    }
-
-    /** @param offset the position of the image; an image from before the committed record cannot end the guard */
-    synchronized void setActive(boolean isWanted, long offset) {
-        if (isWanted) {
-            isActive = true;
-            Optional.ofNullable(committed).ifPresent(file::write);
-        } else if (committed == null || offset >= committed.offset()) {
-            isActive = false;
-            file.delete();
-        }
     }
 
     @Override
     public synchronized void close() {
-        isActive = false;
+        isClosed = true;
         file.close();
     }
 }

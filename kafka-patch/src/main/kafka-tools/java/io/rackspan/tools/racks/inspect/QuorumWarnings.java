@@ -65,8 +65,9 @@ record QuorumWarnings(QuorumHealth health, boolean isStatic) {
         }
         addCrowdedRacks(output, view);
         if (isStatic && view.voters().size() > 1) {
-            output.warn("static-quorum", "The controller quorum is static, so acknowledged records are not "
-                + "guaranteed to survive the loss of a controller's disk. " + (health.wrongAddresses().isEmpty()
+            output.warn("static-quorum", "The controller quorum is static, so its voters cannot change. A controller "
+                + "of stock Kafka or of Rackspan before 4.3.1-6 can also lose metadata when it starts with a new disk. "
+                + (health.wrongAddresses().isEmpty()
                 ? "Convert it to a dynamic quorum: "
                     + output.kafkaCommand("kafka-features.sh", "upgrade", "--feature", "kraft.version=1")
                 : "Correct advertised.listeners before you convert it. "
