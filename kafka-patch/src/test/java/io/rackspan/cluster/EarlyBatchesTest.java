@@ -18,7 +18,6 @@ import static io.rackspan.cluster.LeaderFixture.TOPIC;
 import static io.rackspan.cluster.LeaderFixture.TP;
 import static org.apache.kafka.common.protocol.Errors.NONE;
 import static org.apache.kafka.common.protocol.Errors.NOT_LEADER_OR_FOLLOWER;
-import static org.apache.kafka.common.protocol.Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /** The broker becomes the leader between two batches that are in flight. Every batch has one record. */
@@ -105,16 +104,10 @@ final class EarlyBatchesTest extends LeaderTest {
     }
 
     @Test
-    void acksAllWithOneRackBehavesAsApacheKafka() {
-        sendFirstBatchDuringCreation(Map.of());
-        expect(NONE, 1);
-        expect(OUT_OF_ORDER_SEQUENCE_NUMBER, 0);
-    }
-
-    @Test
-    void level0BehavesAsApacheKafka() {
+    void acksAllIsCoveredAtLevel0() {
         broker.publish(LeaderFixture.level(0));
-        sendFirstBatchDuringCreation(TWO_RACKS);
-        expect(NONE, 1);
+        sendFirstBatchDuringCreation(Map.of());
+        expect(NOT_LEADER_OR_FOLLOWER, 1);
+        expect(NONE, 0, 1);
     }
 }

@@ -2,6 +2,7 @@
 package io.rackspan.cluster;
 
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.common.metadata.FenceBrokerRecord;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ProduceResponse.PartitionResponse;
@@ -84,6 +85,22 @@ final class ElrGateTest extends ElectableLeaderTest {
         fetch(2);
         assertAnswered(all);
         assertEquals("", proposed());
+    }
+
+    @Test
+    void atLevel0ARaiseAppliesToTheIsrOfTheSameMetadataUpdate() {
+        broker.publish(LeaderFixture.level(0),
+            new FeatureLevelRecord().setName("eligible.leader.replicas.version").setFeatureLevel((short) 1));
+        broker.topicConfig("min.insync.replicas", "1");
+        long before = broker.highWatermark();
+        broker.produce(-1);
+        broker.publish(LeaderFixture.config(ConfigResource.Type.TOPIC, LeaderFixture.TOPIC, "min.insync.replicas", "2"),
+            new FenceBrokerRecord().setId(2).setEpoch(1), new FenceBrokerRecord().setId(3).setEpoch(1),
+            new FenceBrokerRecord().setId(4).setEpoch(1),
+            change().setIsr(List.of(1)).setEligibleLeaderReplicas(List.of(2)));
+        assertEquals(before, broker.highWatermark(), "broker 2 may be elected");
+        broker.topicConfig("min.insync.replicas", "1");
+        assertEquals(before + 1, broker.highWatermark());
     }
 
     @Test

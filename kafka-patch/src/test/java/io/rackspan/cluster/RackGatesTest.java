@@ -168,7 +168,6 @@ final class RackGatesTest extends LeaderTest {
         assertEquals(Errors.NONE, now(answer).error);
     }
 
-    /** At level 0 it waits until a follower advances, as on stock. */
     @Test
     void loweringTheNumberOfReplicasFreesTheHighWatermark() {
         for (int level = 0; level <= 1; level++) {
@@ -182,7 +181,7 @@ final class RackGatesTest extends LeaderTest {
             broker.everyoneFetches();
             assertEquals(before, broker.highWatermark());
             broker.topicConfig("min.insync.replicas", "2");
-            assertEquals(before + level, broker.highWatermark(), "at level " + level + ", without a fetch");
+            assertEquals(before + 1, broker.highWatermark(), "at level " + level + ", without a fetch");
             broker.produce(1);
             broker.everyoneFetches();
             assertEquals(before + 2, broker.highWatermark());

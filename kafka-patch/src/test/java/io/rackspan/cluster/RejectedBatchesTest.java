@@ -152,19 +152,12 @@ final class RejectedBatchesTest extends LeaderTest {
     }
 
     @Test
-    void acksAllWithOneRackBehavesAsApacheKafka() {
+    void acksAllIsCoveredAtLevel0() {
+        broker.publish(LeaderFixture.level(0));
         startOutage(Map.of(REPLICAS, "2"));
         expect(NOT_ENOUGH_REPLICAS, 2);
         broker.topicConfig(REPLICAS, "1");
-        expect(OUT_OF_ORDER_SEQUENCE_NUMBER, 4);
-    }
-
-    @Test
-    void level0BehavesAsApacheKafka() {
-        broker.publish(LeaderFixture.level(0));
-        startOutage(Map.of(RACKS, "2", REPLICAS, "2"));
-        expect(NOT_ENOUGH_REPLICAS, 2);
-        broker.topicConfig(REPLICAS, "1");
-        expect(OUT_OF_ORDER_SEQUENCE_NUMBER, 4);
+        expect(NOT_ENOUGH_REPLICAS, 4);
+        expect(NONE, 2, 4);
     }
 }

@@ -10,16 +10,12 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.common.message.AlterPartitionRequestData;
 import org.apache.kafka.common.message.AlterPartitionResponseData;
-import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.AlterPartitionRequest;
 import org.apache.kafka.common.requests.AlterPartitionResponse;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 import org.apache.kafka.common.utils.MockTime;
-import org.apache.kafka.image.MetadataDelta;
-import org.apache.kafka.image.MetadataImage;
-import org.apache.kafka.image.MetadataProvenance;
 import org.apache.kafka.raft.LeaderAndEpoch;
 import org.apache.kafka.server.ControllerInformation;
 import org.apache.kafka.server.NodeToControllerQueueItem;
@@ -125,18 +121,12 @@ final class ReplacedControllerTest {
     }
 
     @Test
-    void aBrokerIsNotifiedFromLevelOneOnOfAControllerThatIsKnown() {
+    void aBrokerIsNotifiedOfAControllerThatIsKnown() {
         List<Boolean> calls = new ArrayList<>();
         ControllerChangePublisher publisher = new ControllerChangePublisher(() -> calls.add(true), () -> calls.add(true));
-        for (int level : new int[] {0, 1, 2, 0}) {
-            MetadataDelta delta = new MetadataDelta.Builder().setImage(MetadataImage.EMPTY).build();
-            delta.replay(new FeatureLevelRecord().setName("rackspan.version").setFeatureLevel((short) level));
-            publisher.onMetadataUpdate(delta, delta.apply(MetadataProvenance.EMPTY), null);
-            calls.clear();
-            publisher.onControllerChange(new LeaderAndEpoch(OptionalInt.empty(), 2));
-            assertTrue(calls.isEmpty());
-            publisher.onControllerChange(new LeaderAndEpoch(OptionalInt.of(3002), 3));
-            assertEquals(level > 0 ? 2 : 0, calls.size(), "level " + level);
-        }
+        publisher.onControllerChange(new LeaderAndEpoch(OptionalInt.empty(), 2));
+        assertTrue(calls.isEmpty());
+        publisher.onControllerChange(new LeaderAndEpoch(OptionalInt.of(3002), 3));
+        assertEquals(2, calls.size());
     }
 }

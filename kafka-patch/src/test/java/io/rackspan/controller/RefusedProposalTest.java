@@ -6,7 +6,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.controller.ControllerFixture;
 
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
 import java.util.Map;
@@ -25,16 +25,16 @@ final class RefusedProposalTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, INVALID_UPDATE_VERSION", "0, NONE"})
-    void aCopyIsNotAcceptedWhenTheReplicaIsEligibleAgain(int level, Errors answer) throws Exception {
+    @ValueSource(ints = {0, 1})
+    void aCopyIsNotAcceptedWhenTheReplicaIsEligibleAgain(int level) throws Exception {
         try (ControllerFixture controller = controller(level)) {
             controller.alterIsr(1, 2);
             AlterPartitionRequestData proposal = controller.proposal(1, 2, 3);
             controller.fence(3);
             assertEquals(Errors.INELIGIBLE_REPLICA, controller.answer(proposal));
             controller.heartbeat(3, false);
-            assertEquals(answer, controller.answer(proposal));
-            assertEquals(level == 0 ? Set.of(1, 2, 3) : Set.of(1, 2), controller.isr());
+            assertEquals(Errors.INVALID_UPDATE_VERSION, controller.answer(proposal));
+            assertEquals(Set.of(1, 2), controller.isr());
             controller.alterIsr(1, 2, 3);
             assertEquals(Set.of(1, 2, 3), controller.isr());
         }

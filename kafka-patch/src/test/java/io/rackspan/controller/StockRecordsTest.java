@@ -16,7 +16,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** At level 0 of rackspan.version the controller is the base's: the same requests give the same answers and the same bytes in the metadata log. */
+/**
+ * At level 0 of rackspan.version, requests that reach no corrected defect get the answers of stock Kafka and write the same bytes to the
+ * metadata log. The corrections write only fields that stock Kafka has.
+ */
 final class StockRecordsTest {
 
     private static final int HISTORIES = 30;
@@ -38,8 +41,16 @@ final class StockRecordsTest {
         }
         assertTrue(kinds.getOrDefault("PartitionChangeRecord", 0) > 20 * HISTORIES, kinds.toString());
         for (String kind : new String[] {"RegisterBrokerRecord", "UnregisterBrokerRecord", "BrokerRegistrationChangeRecord", "TopicRecord", "RemoveTopicRecord", "PartitionRecord",
-            "ConfigRecord", "ClearElrRecord"})
+            "ConfigRecord"})
             assertTrue(kinds.getOrDefault(kind, 0) > HISTORIES / 2, kind + " is rare: " + kinds);
+    }
+
+    @Test
+    void atLevel0NoRecordHasAnAddedField() throws Exception {
+        for (long seed : Seeds.take(HISTORIES)) {
+            String played = RandomRequests.playWith(Map.of("eligible.leader.replicas.version", (short) 1), seed, REQUESTS);
+            assertEquals(List.of(), played.lines().filter(line -> line.contains("Record tagged ")).toList(), "seed " + seed);
+        }
     }
 
     @Test

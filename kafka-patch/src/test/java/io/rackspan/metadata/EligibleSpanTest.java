@@ -66,13 +66,11 @@ final class EligibleSpanTest {
     }
 
     @Test
-    void atLevel0NothingIsChanged() {
-        List<Integer> eligible = List.of(1, 2);
+    void atLevel0NoRacksAreCounted() {
         EligibleSpan stock = EligibleSpan.of((short) 0, 3, RACKS::rackOf);
         assertSame(EligibleSpan.STOCK, stock);
         assertFalse(stock.isAsked());
         assertTrue(stock.isMet(List.of(), List.of(1, 3)));
-        assertSame(eligible, stock.assigned(eligible, List.of(), List.of()));
     }
 
     /** If they differed, a high watermark would move while the controller still takes those who left for complete. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.simulation;
 
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,13 +27,8 @@ final class FirstPartitionTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {1, 2})
+    @ValueSource(ints = {0, 1, 2})
     void aShortFirstPartitionDoesNotWeakenTheOthers(int level) {
         assertEquals(0, play(level).excused());
-    }
-
-    @Test
-    void levelZeroLosesTheRecordsAsStockKafkaDoes() {
-        assertEquals(2, play(0).excused());
     }
 }

@@ -19,15 +19,13 @@ import java.util.stream.IntStream;
  */
 public final class EligibleSpan {
 
-    /** The rule of level 0 of rackspan.version: it changes nothing. */
-    public static final EligibleSpan STOCK = new EligibleSpan(false, 1, broker -> null);
+    /** The rule of level 0 of rackspan.version, which counts no racks. */
+    public static final EligibleSpan STOCK = new EligibleSpan(1, broker -> null);
 
-    private final boolean inForce;
     private final int minRacks;
     private final IntFunction<String> rackOf;
 
-    private EligibleSpan(boolean inForce, int minRacks, IntFunction<String> rackOf) {
-        this.inForce = inForce;
+    private EligibleSpan(int minRacks, IntFunction<String> rackOf) {
         this.minRacks = minRacks;
         this.rackOf = rackOf;
     }
@@ -38,17 +36,12 @@ public final class EligibleSpan {
      * @param rackOf   the rack of a registered broker, {@link BrokerRacks#UNNAMED} if it has none; null if it is not registered
      */
     public static EligibleSpan of(short level, int minRacks, IntFunction<String> rackOf) {
-        return level > 0 ? new EligibleSpan(true, minRacks, rackOf) : STOCK;
+        return level > 0 ? new EligibleSpan(minRacks, rackOf) : STOCK;
     }
 
-    /** True from level 1 of rackspan.version on. */
-    public boolean isInForce() {
-        return inForce;
-    }
-
-    /** The min.insync.replicas of a partition with these replicas. At level 0, Kafka has already capped the value. */
+    /** The min.insync.replicas of a partition with these replicas. */
     public int minIsr(int configured, Collection<Integer> replicas) {
-        return inForce ? Math.min(configured, replicas.size()) : configured;
+        return Math.min(configured, replicas.size());
     }
 
     /** True if the topic requires racks. */
@@ -77,18 +70,18 @@ public final class EligibleSpan {
     }
 
     /**
-     * The eligible replicas without those that were taken from the assignment, by this change or by an earlier one at level 0: such a one
+     * The eligible replicas without those that were taken from the assignment, by this change or by an earlier one of stock Kafka: such a one
      * would come back with an empty log.
      *
      * @param before the replicas before the change
      * @param after  the replicas behind it
      */
     public List<Integer> assigned(List<Integer> eligible, Collection<Integer> before, Collection<Integer> after) {
-        return inForce ? eligible.stream().filter(replica -> before.contains(replica) && after.contains(replica)).toList() : eligible;
+        return eligible.stream().filter(replica -> before.contains(replica) && after.contains(replica)).toList();
     }
 
     /**
-     * Requires that a reassignment which is cancelled leaves enough replicas in sync, from level 1 on. The replicas that it was adding count
+     * Requires that a reassignment which is cancelled leaves enough replicas in sync. The replicas that it was adding count
      * while they are in the ISR, so that acknowledged records may be in them and in too few others.
      *
      * @param part     the partition before, named {@code partition}
@@ -99,7 +92,7 @@ public final class EligibleSpan {
      */
     public void requireRevert(String partition, PartitionRegistration part, List<Integer> isr, List<Integer> replicas, int minIsr) {
         boolean loses = IntStream.concat(IntStream.of(part.isr), IntStream.of(part.elr)).anyMatch(id -> !replicas.contains(id));
-        if (!inForce || !loses || isr.size() >= Math.min(minIsr, replicas.size()) && isMet(isr, replicas))
+        if (!loses || isr.size() >= Math.min(minIsr, replicas.size()) && isMet(isr, replicas))
             return;
         throw new InvalidReplicaAssignmentException("Unable to cancel the reassignment of " + partition + ": the ISR would shrink from " +
             Replicas.toList(part.isr) + " to " + isr + ", in " + span(isr) + " rack(s), but min.insync.replicas is " + minIsr +

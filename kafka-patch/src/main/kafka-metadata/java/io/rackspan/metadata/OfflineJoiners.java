@@ -23,7 +23,7 @@ public final class OfflineJoiners {
 
     /** True if the replica's directory is offline. It cannot join, so the high watermark must not wait for it. */
     public static boolean isOffline(MetadataCache metadata, TopicPartition name, int replica) {
-        if (!(metadata instanceof KRaftMetadataCache cache) || RackRules.isOff(metadata.rackRules())) {
+        if (!(metadata instanceof KRaftMetadataCache cache)) {
             return false;
         }
         MetadataImage image = cache.currentImage();
@@ -36,15 +36,14 @@ public final class OfflineJoiners {
         return broker != null && !broker.hasOnlineDir(partition.directory(replica));
     }
 
-    /** The ids of such replicas in a proposal; none at level 0. */
-    public static List<Integer> of(short level, PartitionRegistration partition,
-                                   AlterPartitionRequestData.PartitionData proposal,
+    /** The ids of such replicas in a proposal. */
+    public static List<Integer> of(PartitionRegistration partition, AlterPartitionRequestData.PartitionData proposal,
                                    IntFunction<BrokerRegistration> brokers) {
         List<Integer> offline = new ArrayList<>(0);
         for (AlterPartitionRequestData.BrokerState member : proposal.newIsrWithEpochs()) {
             int id = member.brokerId();
             BrokerRegistration broker = brokers.apply(id);
-            if (level > 0 && broker != null && !Replicas.contains(partition.isr, id) &&
+            if (broker != null && !Replicas.contains(partition.isr, id) &&
                 !broker.hasOnlineDir(partition.directory(id))) {
                 offline.add(id);
             }

@@ -2,6 +2,7 @@
 package io.rackspan.metadata;
 
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.image.ConfigurationsImage;
 import org.apache.kafka.image.FeaturesImage;
@@ -200,6 +201,13 @@ public final class RackRules {
         Degrade degrade = Degrade.of(topicConfig.get(Degrade.NAME));
         String own = degrade == null ? topicConfig.get(LevelSettings.MIN_RACKS) : degrade.from();
         return number(own == null || own.isEmpty() ? clusterDefaults.get(LevelSettings.MIN_RACKS) : own);
+    }
+
+    /** The min.insync.replicas of a topic in these settings, at any level; 1 if it has no value and no default. */
+    public static int minReplicas(ConfigurationsImage configs, String topic) {
+        String name = TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG;
+        String own = configs.configMapForResource(new ConfigResource(ConfigResource.Type.TOPIC, topic)).get(name);
+        return number(own != null ? own : configs.configMapForResource(CLUSTER_DEFAULT).get(name));
     }
 
     /** An object of these rules alone, to know them again by without keeping the configurations that they hold; null for null. */

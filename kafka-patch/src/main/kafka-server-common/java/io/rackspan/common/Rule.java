@@ -7,7 +7,7 @@ package io.rackspan.common;
  * value. They apply to every topic from level 1, like all other rules without a row.
  */
 public enum Rule {
-    /** Keeping early batches in order, keeping recent batches, and waiting for a follower that has left for its lag. */
+    /** Keeping recent batches, and waiting for a follower that has left for its lag. */
     DUPLICATE_GUARDS(1, Scope.THIS_TOPIC),
     /** Making transactional producers look up their group coordinator again. */
     COORDINATOR_LOOKUP(1, Scope.ANY_TOPIC),

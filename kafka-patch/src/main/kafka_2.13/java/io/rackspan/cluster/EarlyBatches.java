@@ -6,8 +6,6 @@ import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.utils.Time;
 
 import io.rackspan.cluster.RejectedBatches.Batch;
-import io.rackspan.common.Rule;
-import io.rackspan.metadata.RackRules;
 
 /**
  * Applies the rule of {@link RejectedBatches} to a batch that arrives before the broker leads its partition.
@@ -36,17 +34,13 @@ public final class EarlyBatches {
     }
 
     /**
-     * Records a failed append if the broker was not the leader. Writes with acks=all to a topic with
-     * min.insync.racks=1 are not recorded: they behave as in Apache Kafka.
+     * Records a failed append if the broker was not the leader.
      *
      * @param batch null if the records are not those of an idempotent client
      */
-    public void failed(TopicIdPartition partition, Batch batch, int acks, RackRules rules, Throwable error) {
+    public void failed(TopicIdPartition partition, Batch batch, Throwable error) {
         boolean early = error instanceof NotLeaderOrFollowerException && !(error instanceof OutOfTurn);
-        if (!early || batch == null || RackRules.isOff(rules)) {
-            return;
-        }
-        if (acks == ProduceAcks.MIN_INSYNC_REPLICAS || rules.applies(Rule.DUPLICATE_GUARDS, partition.topic())) {
+        if (early && batch != null) {
             rejections.add(new Key(partition, batch.producerId()), batch, OutOfTurn::new);
         }
     }

@@ -5,6 +5,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.NotEnoughRacksException;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.metadata.KRaftMetadataCache;
 import org.apache.kafka.metadata.MetadataCache;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 import org.apache.kafka.server.partition.PartitionState;
@@ -26,6 +28,7 @@ import java.util.Map;
 public final class RackGates {
 
     static final long INACTIVE = -1;
+    private static final int FIRST_FETCH_WITH_EPOCH = 15;
     private static final String UNDER = "UnderMinRackIsr";
     private static final String AT = "AtMinRackIsr";
     private static final String COUNT = "IsrRackCount";
@@ -163,11 +166,15 @@ public final class RackGates {
     }
 
     /**
-     * True if a fetch of a follower counts: from level 1 on not before this broker knows the registration that it was made under. Until then the
+     * True if a fetch of a follower counts: not before this broker knows the registration that it was made under. Until then the
      * rack known here may be the one before, and what a broker that is not registered yet, of epoch -1, holds may be gone unnoticed.
      */
     public boolean isKnown(int follower, long brokerEpoch) {
-        return RackRules.isOff(metadata.rackRules()) || brokerEpoch >= 0 && brokerEpoch <= metadata.registeredEpoch(follower);
+        if (metadata.rackRules() == null) { // A mock in Kafka's tests
+            return true;
+        }
+        return brokerEpoch >= 0 ? brokerEpoch <= metadata.registeredEpoch(follower)
+            : metadata.metadataVersion().fetchRequestVersion() < FIRST_FETCH_WITH_EPOCH;
     }
 
     /** True if this broker leads and the in-sync replicas are in too few racks; never with the default 1. */
@@ -204,7 +211,7 @@ public final class RackGates {
     /** See {@link RackSpan#requirementChanged}. On stock a lowered min.insync.replicas takes effect when a follower advances. */
     public boolean requirementChanged() {
         UnifiedLog log = partition.log();
-        int minReplicas = log == null || RackRules.isOff(metadata.rackRules()) ? 0 : partition.minReplicas(log);
+        int minReplicas = log == null || metadata.rackRules() == null ? 0 : partition.minReplicas(log);
         return span.requirementChanged(minReplicas, minRacks());
     }
 
@@ -213,7 +220,23 @@ public final class RackGates {
         // Both gates must see the same degrade, also when it begins or ends at this moment
         RackRules rules = rules();
         Degrade degrade = rules.degrade(topic, time);
-        return span.holdsHighWatermark(minRacksUnder(rules, degrade), partition.state().isr(), original) || ledger.holds(degrade);
+        return span.holdsHighWatermark(minRacksUnder(rules, degrade), partition.state().isr(), original) || ledger.holds(degrade)
+            || rules.level() == 0 && isBelowPublishedMinimum();
+    }
+
+    /**
+     * A broker applies the ISRs of a metadata update before its settings, so the log can still have a lower minimum
+     * than the one under which the controller has filled the ELR. From level 1, {@link ElrGate} covers that.
+     */
+    private boolean isBelowPublishedMinimum() {
+        int inSync = partition.state().isr().size();
+        if (inSync >= partition.replicas().size() || !(metadata instanceof KRaftMetadataCache cache)) {
+            return false;
+        }
+        MetadataImage image = cache.currentImage();
+        // Only without the ELR can a broker have a value of its own.
+        return image != null && image.features().isElrEnabled()
+            && inSync < RackRules.minReplicas(image.configs(), topic);
     }
 
     /** See {@link RackSpan#holdsHighWatermark}. */

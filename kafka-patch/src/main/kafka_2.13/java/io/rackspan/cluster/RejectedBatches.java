@@ -24,24 +24,20 @@ public final class RejectedBatches {
     /** A client's batch that has a producer id. Kafka's own class for it is in another package in each base version. */
     public record Batch(long producerId, short producerEpoch, int baseSequence, int lastSequence) { }
 
-    private final RackGates gates;
     /** By producer id. */
     private final Rejections<Long> rejections;
 
-    public RejectedBatches(RackGates gates, Time time) {
-        this.gates = gates;
+    public RejectedBatches(Time time) {
         this.rejections = new Rejections<>(time);
     }
 
     /**
-     * Records that too few racks or replicas were in sync for this batch, and returns the error. Writes with
-     * acks=all to a topic with min.insync.racks=1 are not recorded: they behave as in Apache Kafka.
+     * Records that too few racks or replicas were in sync for this batch, and returns the error.
      *
      * @param batch null if the records are not those of an idempotent client
      */
-    public RetriableException rejected(Batch batch, int acks, RetriableException error) {
-        boolean applies = acks == ProduceAcks.MIN_INSYNC_REPLICAS || gates.minRacks() > 1 || gates.isDegraded();
-        if (applies && batch != null) {
+    public RetriableException rejected(Batch batch, RetriableException error) {
+        if (batch != null) {
             rejections.add(batch.producerId(), batch, error instanceof NotEnoughRacksException
                 ? next -> new NotEnoughRacksException(outOfTurn(next, "racks"))
                 : next -> new NotEnoughReplicasException(outOfTurn(next, "replicas")));
@@ -49,7 +45,7 @@ public final class RejectedBatches {
         return error;
     }
 
-    /** Records that the leader's disk had no room for this batch, and returns the error. It applies to every topic. */
+    /** Records that the leader's disk had no room for this batch, and returns the error. */
     public RetriableException rejectedForSpace(Batch batch) {
         if (batch != null) {
             rejections.add(batch.producerId(), batch, next -> new DiskReserve.DiskFull());

@@ -63,31 +63,42 @@ public final class RandomRequests {
      * cleared (patch elr-index).
      */
     private final boolean deletes;
+    /** In a history that avoids the defects of the base, the least number of replicas and the highest minimum; else 0. */
+    private final int safeSize;
     private final Map<Integer, Long> epochs = new HashMap<>();
     private final Map<String, Uuid> topics = new TreeMap<>();
     private final StringBuilder answers = new StringBuilder();
     private int incarnations = 0;
     private int names = 0;
+    private boolean hasElr = true;
 
-    private RandomRequests(QuorumController controller, Random random, Map<String, Short> features) {
+    private RandomRequests(QuorumController controller, Random random, Map<String, Short> features, boolean avoidsDefects) {
         this.features = features;
         this.controller = controller;
         this.random = random;
         this.deletes = random.nextBoolean();
+        this.safeSize = avoidsDefects ? 1 + random.nextInt(3) : 0;
     }
 
-    /** The answers, a line each, then the records in hexadecimal digits, with ids of topics replaced by their numbers. */
+    /**
+     * The answers, a line each, then the records in hexadecimal digits, with ids of topics replaced by their numbers.
+     * The requests reach none of the defects of the base that are corrected at level 0.
+     */
     public static String play(long seed, int requests) throws Exception {
-        return playWith(Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1), seed, requests);
+        return play(Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1), seed, requests, true);
     }
 
-    /** The same in a cluster that is formatted with these levels of features. */
+    /** The same for all kinds of requests, in a cluster that is formatted with these levels of features. */
     public static String playWith(Map<String, Short> features, long seed, int requests) throws Exception {
+        return play(features, seed, requests, false);
+    }
+
+    private static String play(Map<String, Short> features, long seed, int requests, boolean avoidsDefects) throws Exception {
         try (MockRaftClientTestEnv log = new MockRaftClientTestEnv.Builder(1).build();
              QuorumControllerTestEnv env = new QuorumControllerTestEnv.Builder(log).setSessionTimeoutMillis(OptionalLong.of(SESSION_MS))
                  .setBootstrapMetadata(BootstrapMetadata.fromVersions(MetadataVersion.latestTesting(), features, "test"))
                  .setControllerBuilderInitializer(builder -> builder.setConfigSchema(KafkaRaftServer.configSchema()).setStaticConfig(Map.of())).build()) {
-            RandomRequests played = new RandomRequests(env.activeController(), new Random(seed), features);
+            RandomRequests played = new RandomRequests(env.activeController(), new Random(seed), features, avoidsDefects);
             for (int broker = 1; broker <= BROKERS; broker++) {
                 played.register(broker, false);
                 played.heartbeat(broker, false, false);
@@ -120,7 +131,7 @@ public final class RandomRequests {
             boolean change = record.message() instanceof PartitionChangeRecord;
             if (!change)
                 end(changes, text);
-            changes.add(record.message().getClass().getSimpleName() + " " + hex + "\n");
+            changes.add(record.message().getClass().getSimpleName() + (record.message().unknownTaggedFields().isEmpty() ? " " : " tagged ") + hex + "\n");
             if (!change)
                 end(changes, text);
         }
@@ -216,7 +227,7 @@ public final class RandomRequests {
         for (int id = 1; id <= BROKERS; id++)
             ids.add(id);
         Collections.shuffle(ids, random);
-        return List.copyOf(ids.subList(0, 1 + random.nextInt(4)));
+        return List.copyOf(ids.subList(0, Math.max(safeSize, 1 + random.nextInt(4))));
     }
 
     private String someTopic() {
@@ -230,7 +241,7 @@ public final class RandomRequests {
         for (int partition = 0; partition <= random.nextInt(2); partition++)
             created.assignments().add(new CreateTopicsRequestData.CreatableReplicaAssignment().setPartitionIndex(partition).setBrokerIds(someBrokers()));
         if (random.nextBoolean())
-            created.configs().add(new CreateTopicsRequestData.CreatableTopicConfig().setName("min.insync.replicas").setValue(String.valueOf(1 + random.nextInt(3))));
+            created.configs().add(new CreateTopicsRequestData.CreatableTopicConfig().setName("min.insync.replicas").setValue(String.valueOf(1 + random.nextInt(safeSize > 0 ? safeSize : 3))));
         CreateTopicsRequestData request = new CreateTopicsRequestData();
         request.topics().add(created);
         // Without the settings, which are more with our classes
@@ -262,12 +273,14 @@ public final class RandomRequests {
         ConfigResource resource = topic == null ? new ConfigResource(ConfigResource.Type.BROKER, "") : new ConfigResource(ConfigResource.Type.TOPIC, topic);
         String name = List.of("retention.ms", "unclean.leader.election.enable", "min.insync.replicas", "min.insync.replicas").get(random.nextInt(deletes ? 2 : 4));
         String value = switch (name) {
-            case "min.insync.replicas" -> String.valueOf(random.nextInt(4));
+            case "min.insync.replicas" -> String.valueOf(random.nextInt(safeSize > 0 ? safeSize + 1 : 4));
             case "retention.ms" -> "1000";
             default -> String.valueOf(random.nextBoolean());
         };
         if (topic == null && name.equals("retention.ms"))
             name = "log.retention.ms";
+        if (safeSize > 0 && name.equals("min.insync.replicas") && hasElr)
+            return;
         boolean delete = random.nextInt(4) == 0;
         note("alter " + resource, controller.incrementalAlterConfigs(context(ApiKeys.INCREMENTAL_ALTER_CONFIGS),
             Map.of(resource, Map.of(name, new SimpleEntry<>(delete ? OpType.DELETE : OpType.SET, delete ? null : value))), false, false));
@@ -280,7 +293,11 @@ public final class RandomRequests {
         PartitionRegistration partition = look(() -> controller.replicationControl().getPartition(topics.get(name), 0));
         if (partition.leader < 0)
             return;
-        List<AlterPartitionRequestData.BrokerState> isr = Replicas.toList(partition.replicas).stream().filter(id -> id == partition.leader || random.nextBoolean())
+        List<Integer> proposable = look(() -> Replicas.toList(partition.replicas).stream()
+            .filter(id -> safeSize == 0 || id == partition.leader || controller.clusterControl().isActive(id)).toList());
+        if (safeSize > 0 && !look(() -> controller.clusterControl().isActive(partition.leader)))
+            return;
+        List<AlterPartitionRequestData.BrokerState> isr = proposable.stream().filter(id -> id == partition.leader || random.nextBoolean())
             .map(id -> new AlterPartitionRequestData.BrokerState().setBrokerId(id).setBrokerEpoch(epochs.getOrDefault(id, 0L))).toList();
         AlterPartitionRequestData request = new AlterPartitionRequestData().setBrokerId(partition.leader).setBrokerEpoch(epochs.getOrDefault(partition.leader, 0L));
         AlterPartitionRequestData.TopicData data = new AlterPartitionRequestData.TopicData().setTopicId(topics.get(name));
@@ -294,9 +311,15 @@ public final class RandomRequests {
         String name = someTopic();
         if (name == null)
             return;
+        List<Integer> target = random.nextInt(4) == 0 ? null : someBrokers();
+        PartitionRegistration partition = look(() -> controller.replicationControl().getPartition(topics.get(name), 0));
+        boolean isMoving = partition.addingReplicas.length + partition.removingReplicas.length > 0;
+        boolean keepsIsr = Replicas.copyWithout(partition.isr, partition.addingReplicas).length >= safeSize;
+        if (safeSize > 0 && isMoving && (target != null || !keepsIsr))
+            return;
         AlterPartitionReassignmentsRequestData request = new AlterPartitionReassignmentsRequestData();
         request.topics().add(new AlterPartitionReassignmentsRequestData.ReassignableTopic().setName(name).setPartitions(List.of(
-            new AlterPartitionReassignmentsRequestData.ReassignablePartition().setPartitionIndex(0).setReplicas(random.nextInt(4) == 0 ? null : someBrokers()))));
+            new AlterPartitionReassignmentsRequestData.ReassignablePartition().setPartitionIndex(0).setReplicas(target))));
         note("reassign " + name, controller.alterPartitionReassignments(context(ApiKeys.ALTER_PARTITION_REASSIGNMENTS), request));
     }
 
@@ -310,6 +333,7 @@ public final class RandomRequests {
         UpdateFeaturesRequestData request = new UpdateFeaturesRequestData();
         request.featureUpdates().add(new UpdateFeaturesRequestData.FeatureUpdateKey().setFeature(EligibleLeaderReplicasVersion.FEATURE_NAME)
             .setMaxVersionLevel((short) (on ? 1 : 0)).setUpgradeType((on ? FeatureUpdate.UpgradeType.UPGRADE : FeatureUpdate.UpgradeType.SAFE_DOWNGRADE).code()));
-        note("elr " + on, controller.updateFeatures(context(ApiKeys.UPDATE_FEATURES), request));
+        if (note("elr " + on, controller.updateFeatures(context(ApiKeys.UPDATE_FEATURES), request)).errorCode() == 0)
+            hasElr = on;
     }
 }

@@ -16,13 +16,11 @@ final class FreshProducerIds {
 
     private FreshProducerIds() { }
 
-    /** Moves Kafka's next block up to the clock if racks are required. A clock that is behind changes nothing. */
-    static ControllerResult<ProducerIdsBlock> advance(ControllerResult<ProducerIdsBlock> next,
-            FeatureControlManager features, ConfigurationControlManager configs, long nowMs) {
+    /** Moves Kafka's next block up to the clock. A clock that is behind changes nothing. */
+    static ControllerResult<ProducerIdsBlock> advance(ControllerResult<ProducerIdsBlock> next, long nowMs) {
         ProducerIdsBlock block = next.response();
         long firstId = nowMs * block.size();
-        if (firstId <= block.firstProducerId() || features.rackspanLevel() == 0
-                || configs.allConfigs().values().stream().noneMatch(RackspanLevel::requiresRacks)) {
+        if (firstId <= block.firstProducerId()) {
             return next;
         }
         ProducerIdsBlock fresh = new ProducerIdsBlock(block.assignedBrokerId(), firstId, block.size());

@@ -24,8 +24,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Keeps a change of min.insync.replicas or min.insync.racks from costing safety or a leader, from level 1 of
- * rackspan.version on.
+ * Keeps a change of min.insync.replicas or min.insync.racks from costing safety or a leader. Level 0 has its
+ * {@linkplain MinimumsAtLevel0 own rules}.
  *
  * <p>Kafka clears all eligible leader replicas on such a change, because a leader might then move its high watermark
  * without them. Leaders of this build never do, so the ELR is cleared only where a leader of an older build may be in
@@ -67,13 +67,34 @@ final class MinimumChanges {
     private <T> ControllerResult<T> rewrite(ControllerResult<T> change) {
         change.records().forEach(this::read);
         boolean returnsToStock = features.rackspanLevel() > 0 && newLevel == 0;
+        if (features.rackspanLevel() == 0 && !cleared.isEmpty() && !configs.isUnversioned()) {
+            return result(new MinimumsAtLevel0(partitions, configs, features).rewrite(change.records()), change);
+        }
         if (!returnsToStock && (newLevel == 0 || cleared.isEmpty() && changed.isEmpty())) {
             return change;
         }
         List<ApiMessageAndVersion> records = new ArrayList<>();
         partitions.topicIds().forEach((topic, id) -> addChanges(topic, id, returnsToStock, records));
         change.records().stream().filter(record -> !(record.message() instanceof ClearElrRecord)).forEach(records::add);
-        // The partition changes are harmless on their own, so a list that is too long for one batch may be split.
+        if (returnsToStock) {
+            addEpochs(records);
+        }
+        return result(records, change);
+    }
+
+    /** At level 0 no response tells of an ELR, so a leader must not change its ISR before it has read all minimums. */
+    private void addEpochs(List<ApiMessageAndVersion> records) {
+        short version = features.metadataVersionOrThrow().partitionChangeRecordVersion();
+        partitions.topicIds().forEach((topic, id) -> partitions.partitionsOf(id).forEach((index, partition) -> {
+            if (partition.isr.length > 1 && partitions.getTopicEffectiveMinIsr(topic) > 1) {
+                records.add(new ApiMessageAndVersion(
+                    new PartitionChangeRecord().setTopicId(id).setPartitionId(index), version));
+            }
+        }));
+    }
+
+    /** The partition changes are harmless on their own, so a list that is too long for one batch may be split. */
+    private static <T> ControllerResult<T> result(List<ApiMessageAndVersion> records, ControllerResult<T> change) {
         return records.size() <= QuorumController.MAX_RECORDS_PER_USER_OP
             ? ControllerResult.atomicOf(records, change.response())
             : ControllerResult.of(records, change.response());
