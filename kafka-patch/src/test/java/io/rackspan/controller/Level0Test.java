@@ -72,7 +72,18 @@ final class Level0Test {
     }
 
     @Test
-    void partitionWithoutALeaderKeepsItsElrUnlessOneMemberWouldSuffice() throws Exception {
+    void partitionWithoutALeaderKeepsItsElrUntilOneMemberLeadsAlone() throws Exception {
+        createTopic(3, 1, 2, 3);
+        controller.fence(3, 2, 1);
+        controller.alter(TOPIC, REPLICAS, "1");
+        controller.heartbeat(2, false);
+        assertEquals(2, controller.leader());
+        assertEquals(Set.of(), controller.eligible());
+    }
+
+    @Test
+    void stockControllerGetsNoElrOfWhichOneMemberWouldSuffice() throws Exception {
+        controller.startStockController(7);
         createTopic(3, 1, 2, 3);
         controller.fence(3, 2, 1);
         controller.alter(TOPIC, REPLICAS, "2");

@@ -6,7 +6,6 @@ import org.apache.kafka.clients.NodeApiVersions;
 import org.apache.kafka.common.message.AlterPartitionRequestData;
 import org.apache.kafka.common.message.AlterPartitionResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AlterPartitionRequest;
@@ -44,8 +43,6 @@ final class ControllerChannel implements NodeToControllerChannelManager {
     private static final class Proposal {
         private final AlterPartitionRequestData request;
         private final ControllerRequestCompletionHandler handler;
-        private int copies = 0;
-        private int refused = 0;
         private boolean isAnswered = false;
 
         Proposal(AlterPartitionRequestData request, ControllerRequestCompletionHandler handler) {
@@ -56,7 +53,6 @@ final class ControllerChannel implements NodeToControllerChannelManager {
 
     private void send(Proposal proposal) {
         AlterPartitionRequestData request = proposal.request;
-        int copy = proposal.copies++;
         List<AlterPartitionRequestData.PartitionData> changes = request.topics().get(0).partitions();
         // Made of a map and of sets, whose order each JVM chooses
         changes.sort(Comparator.comparingInt(AlterPartitionRequestData.PartitionData::partitionIndex));
@@ -70,13 +66,7 @@ final class ControllerChannel implements NodeToControllerChannelManager {
                 send(proposal);
         };
         world.network.send(text, () -> {
-            if (copy < proposal.refused)
-                return;
-            int level = world.controller.level();
             AlterPartitionResponseData answer = world.controller.alterPartition(checked(copy(request)));
-            // At level 0 the base accepts an earlier copy of what it has refused: none arrives
-            if (level == 0 && isIneligible(answer))
-                proposal.refused = copy;
             world.network.send("answer to " + text, () -> {
                 // Kafka's client completes a request once: it has closed the connections of the other copies
                 if (broker.process() != process || proposal.isAnswered)
@@ -101,10 +91,6 @@ final class ControllerChannel implements NodeToControllerChannelManager {
     private static AlterPartitionRequestData copy(AlterPartitionRequestData request) {
         short version = ApiKeys.ALTER_PARTITION.latestVersion();
         return new AlterPartitionRequestData(MessageUtil.toByteBufferAccessor(request, version), version);
-    }
-
-    private static boolean isIneligible(AlterPartitionResponseData answer) {
-        return answer.topics().stream().flatMap(topic -> topic.partitions().stream()).anyMatch(partition -> partition.errorCode() == Errors.INELIGIBLE_REPLICA.code());
     }
 
     /** The request as it has to be for the rules that are knocked out. */

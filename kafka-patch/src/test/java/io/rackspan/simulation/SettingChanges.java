@@ -3,10 +3,7 @@ package io.rackspan.simulation;
 
 import java.util.function.BooleanSupplier;
 
-/**
- * The steps that change a minimum or the level. From level 1 on they happen at any time. At level 0, where the defects
- * of stock Kafka remain, a minimum changes only while all leaders run, and every broker learns of it at once.
- */
+/** The steps that change a minimum or the level. Brokers can learn of a minimum late, at every level. */
 final class SettingChanges {
 
     private static final int SHORT_DEGRADE_S = 15;
@@ -54,25 +51,17 @@ final class SettingChanges {
     }
 
     private String change(BooleanSupplier how, boolean isLate, String text) {
-        boolean isStock = world.controller.level() == 0;
-        if (isStock && !world.sets.stream().allMatch(SettingChanges::isLed) || !how.getAsBoolean()) {
+        int before = world.settings.minReplicas();
+        if (!how.getAsBoolean()) {
             return null;
         }
-        if (isStock) {
+        if (world.controller.level() == 0 && world.settings.minReplicas() < before) {
             noteEligibleCleared();
         }
-        if (isStock || !isLate) {
+        if (!isLate) {
             world.publishAll();
         }
         return text + world.settings;
-    }
-
-    private static boolean isLed(ReplicaSet set) {
-        return set.registration().leader >= 0 && set.leader().isCurrentLeader();
-    }
-
-    private boolean lacksRaisedMinimum(Broker broker) {
-        return broker.isRunning() && broker.settings().minReplicas() < world.settings.minReplicas();
     }
 
     private void noteEligibleCleared() {
@@ -104,10 +93,6 @@ final class SettingChanges {
             return null;
         }
         int to = from == 3 && involvesLevel3(choice) ? 2 : from >= 2 && choice % 2 == 0 ? 1 : 0;
-        // At level 0, a leader that has not read a raised min.insync.replicas has the known defect of stock Kafka.
-        if (to == 0 && world.brokers.stream().anyMatch(this::lacksRaisedMinimum)) {
-            world.publishAll();
-        }
         String refusal = to > 0 ? world.controller.setLevel(to) : world.lower();
         if (to == 0) {
             world.publishAll();

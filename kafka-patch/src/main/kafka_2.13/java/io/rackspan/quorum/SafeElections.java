@@ -41,14 +41,14 @@ public final class SafeElections implements NetworkChannel {
     private volatile Set<Integer> voters = Set.of();
 
     /**
+     * @param log          the directory of the metadata log
      * @param lacksRecords true if the metadata log is empty, or is known to have lost committed records
      * @param channel      carries the requests, and is closed by its owner
      */
-    public SafeElections(KafkaConfig config, boolean lacksRecords, NetworkChannel channel,
+    public SafeElections(KafkaConfig config, Path log, boolean lacksRecords, NetworkChannel channel,
                          Supplier<KafkaRaftClient<?>> raft, Time time) {
         this(config.nodeId(), !config.processRoles().contains(ProcessRole.ControllerRole) ? null
-            : new NewVoter(config.nodeId(), Path.of(config.metadataLogDir(), RescueMarks.LOG), lacksRecords, time),
-            channel, raft);
+            : new NewVoter(config.nodeId(), log, lacksRecords, time), channel, raft);
     }
 
     SafeElections(int nodeId, NewVoter voter, NetworkChannel channel, Supplier<KafkaRaftClient<?>> raft) {

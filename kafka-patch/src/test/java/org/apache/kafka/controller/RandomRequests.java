@@ -45,6 +45,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Random requests of brokers and clients to a controller, and what it wrote into the metadata log. It is loaded twice, linked to our classes and to
@@ -317,6 +318,8 @@ public final class RandomRequests {
         boolean keepsIsr = Replicas.copyWithout(partition.isr, partition.addingReplicas).length >= safeSize;
         if (safeSize > 0 && isMoving && (target != null || !keepsIsr))
             return;
+        if (safeSize > 1 && target != null) // A removed replica could be eligible
+            target = Stream.concat(target.stream(), Replicas.toList(partition.replicas).stream()).distinct().toList();
         AlterPartitionReassignmentsRequestData request = new AlterPartitionReassignmentsRequestData();
         request.topics().add(new AlterPartitionReassignmentsRequestData.ReassignableTopic().setName(name).setPartitions(List.of(
             new AlterPartitionReassignmentsRequestData.ReassignablePartition().setPartitionIndex(0).setReplicas(target))));

@@ -9,6 +9,8 @@ import org.apache.kafka.common.metadata.PartitionChangeRecord;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
+import io.rackspan.common.RackspanVersion;
+
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -86,8 +88,18 @@ final class MinimumsAtLevel0 {
     }
 
     /** A stock controller that elects one eligible replica keeps the others eligible, even if that one suffices. */
-    private static boolean leavesElrBehind(PartitionRegistration partition, int minimum) {
+    private boolean leavesElrBehind(PartitionRegistration partition, int minimum) {
         return partition.hasLeader() ? partition.elr.length > 0 && partition.isr.length >= minimum
-            : partition.elr.length > 1 && minimum == 1;
+            : partition.elr.length > 1 && minimum == 1 && hasStockController();
+    }
+
+    private boolean hasStockController() {
+        var controllers = partitions.eligibleRacks.brokers().controllerSupportedFeatures();
+        while (controllers.hasNext()) {
+            if (!controllers.next().getValue().containsKey(RackspanVersion.FEATURE_NAME)) {
+                return true;
+            }
+        }
+        return false;
     }
 }
