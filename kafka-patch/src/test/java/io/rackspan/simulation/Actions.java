@@ -3,8 +3,6 @@ package io.rackspan.simulation;
 
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.image.MetadataImage;
-import org.apache.kafka.metadata.PartitionRegistration;
-import org.apache.kafka.metadata.Replicas;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -91,7 +89,7 @@ final class Actions {
             case LOWER -> settings.lower(choice);
             case REPLACE -> replace(broker);
             case REASSIGN -> set.isReassigning() ? null : reassign(set, choice, false);
-            case REASSIGN_AGAIN -> set.isReassigning() && world.controller.level() == 0 ? null : reassign(set, choice, false);
+            case REASSIGN_AGAIN -> reassign(set, choice, false);
             case REASSIGN_BACK -> set.isReassigning() ? null : reassign(set, choice, true);
             case CANCEL -> cancel(set);
             case RELABEL -> relabel(broker, List.of("a", "b", "c").get(choice % 3), false);
@@ -278,27 +276,11 @@ final class Actions {
         if (back)
             ids.sort(Comparator.comparing(id -> set.replicas().contains(id) || !world.setup.assignments().get(set.index).contains(id)));
         List<Integer> target = ids.subList(0, 2 + choice % Math.min(4, ids.size() - 1));
-        PartitionRegistration now = set.registration();
-        // At level 0 a replica that was removed may still be eligible
-        if (world.controller.level() == 0 && !Collections.disjoint(target, Replicas.toList(Replicas.copyWithout(now.elr, now.replicas))))
-            return null;
         return ifChanged(() -> set.reassign(target), "reassignment to " + target);
     }
 
     private String cancel(ReplicaSet set) {
-        // The base leaves as few in sync as there are
-        if (world.controller.level() == 0 && !isCancelledWithoutLoss(set))
-            return null;
         return ifChanged(() -> set.reassign(List.of()), "the reassignment is cancelled");
-    }
-
-    /** True if the replicas that a reassignment adds are not needed. */
-    private boolean isCancelledWithoutLoss(ReplicaSet set) {
-        List<Integer> original = set.original();
-        PartitionRegistration now = set.registration();
-        List<Integer> left = Replicas.toList(now.isr).stream().filter(original::contains).toList();
-        return left.size() >= Math.min(world.settings.minReplicas(), original.size()) ||
-            left.size() == now.isr.length && original.containsAll(Replicas.toList(now.elr));
     }
 
     /** The broker is carried to another rack, or loses its label, and restarts. */

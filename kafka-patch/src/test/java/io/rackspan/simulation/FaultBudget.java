@@ -3,8 +3,6 @@ package io.rackspan.simulation;
 
 import org.apache.kafka.metadata.PartitionRegistration;
 
-import io.rackspan.metadata.RackRules;
-
 import java.util.ArrayList;
 import java.util.List;
 
@@ -86,11 +84,6 @@ final class FaultBudget {
             notedSettings = world.settings;
             noteRacks();
         }
-        // Stock Kafka's controller caps min.insync.replicas at the replication factor of partition 0
-        int first = world.sets.get(0).registration().replicas.length;
-        if (world.controller.level() == 0 && first < world.settings.minReplicas()) {
-            windows.forEach(window -> window.minReplicas = Math.min(window.minReplicas, first));
-        }
     }
 
     /** Notes where the brokers are now. */
@@ -126,25 +119,9 @@ final class FaultBudget {
         return mask;
     }
 
-    /** At level 0 the eligible replicas are cleared as on stock Kafka, which may leave a single complete replica. */
+    /** At level 0 a lowered minimum clears the eligible replicas, which may leave a single complete replica. */
     void eligibleCleared() {
         windows.forEach(window -> window.minReplicas = 1);
-    }
-
-    /**
-     * At level 0, a leader counts the fetches of a follower whose new registration it has not read yet. If the
-     * controller no longer considers that follower complete, its earlier crash also counts for these records.
-     */
-    void committedBy(HostedReplica leader) {
-        if (!RackRules.isOff(leader.broker.cache().rackRules())) {
-            return;
-        }
-        int electable = mask(set.registration().isr) | mask(set.registration().elr);
-        for (int id : leader.partition().partitionState().isr()) {
-            if (world.broker(id).epoch() > leader.broker.cache().registeredEpoch(id) && (electable >> id & 1) == 0) {
-                crashed(id, false);
-            }
-        }
     }
 
     /** @param lostData true if records of this partition are gone from the broker's disk */

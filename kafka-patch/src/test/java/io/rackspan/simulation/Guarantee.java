@@ -295,8 +295,6 @@ final class Guarantee {
         if (markProcess[id] == leader.broker.process() && markEpoch[id] == leader.partition().getLeaderEpoch()) {
             if (now < mark[id])
                 violated(Violation.Kind.HIGH_WATERMARK_FELL, "on leader " + id + " from " + mark[id] + " to " + now);
-            if (now > mark[id])
-                set.budget.committedBy(leader);
             // The minimums may have changed in the same step
             set.promises.committed(leader, mark[id], now, terms.min(markTerms[id]));
             if (degrade(leader.broker.image()) == null && degrade(leader.broker.cache().currentImage()) == null)

@@ -10,7 +10,7 @@ import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-/** Histories in which stock brokers lose a record, and a protected partition does not. */
+/** Histories in which stock Kafka loses a record, and a protected partition does not. */
 @ExtendWith(Quiet.class)
 final class StockLossesTest {
 
@@ -33,10 +33,10 @@ final class StockLossesTest {
     }
 
     @Test
-    void aLeaderCountsARestartedFollowerAndLosesItsDisk() {
+    void aLeaderDoesNotCountARestartedFollower() {
         String steps = "FENCE 1 0, METADATA 3 0, KILL 2 0, PRODUCE 3 0, START 2 0, METADATA 2 0, FETCH 2 1, FETCH 2 1, "
             + "FETCH 2 1, NEW_DISK 3 0";
-        assertEquals(1, lostRecords(2, 0, steps));
+        assertEquals(0, lostRecords(2, 0, steps));
         assertEquals(0, lostRecords(2, 1, steps));
     }
 }
