@@ -79,6 +79,7 @@ class Leaderless(RackTest):
             kafka.kafka.kill("a1")
             for name in ("a1", "b1"):
                 values.in_data_dir(kafka.node(name), "truncate --size=0 holed-0/00000000000000000001.log")
+                values.in_data_dir(kafka.node(name), "rm -f holed-0/.rackspan-segments.deleted")
             kafka.kafka.start(["a1", "b1"])
             kafka.kafka.wait_in_sync(SECONDS)
             advice = r"(\S+) holds records that the partition no longer has"

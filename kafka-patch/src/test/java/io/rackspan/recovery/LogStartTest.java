@@ -57,6 +57,21 @@ final class LogStartTest extends LogOnDisk {
         assertEquals(9, log.logEndOffset());
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, 4", "true, 0"})
+    void aDeletionSurvivesACrashWhileLoadingUnlessAnotherBuildRuns(boolean runs, long expected) throws IOException {
+        writeThreeSegments();
+        delete(4, ClientRecordDeletion);
+        crash();
+        LogStart.readAll(directory.toFile());
+        log = load(false);
+        if (runs) {
+            Path checkpoint = Files.writeString(directory.resolve("log-start-offset-checkpoint"), "0\n0\n");
+            assertTrue(checkpoint.toFile().setLastModified(System.currentTimeMillis() + 60_000));
+        }
+        assertEquals(expected, startAfterCrash());
+    }
+
     @Test
     void segmentsThatAnOperatorRemovedAreNoDeletionToPassOn() throws IOException {
         writeThreeSegments();

@@ -39,6 +39,10 @@ public final class LogStart {
      */
     public static final String FILE_NAME = "rackspan-log-start" + LogFileUtils.DELETED_FILE_SUFFIX;
 
+    /** A link that keeps the file while the log is loaded. It is void once any build has stored its log starts. */
+    private static final String LOADING = "rackspan-log-start.loading";
+    private static final String CHECKPOINT = "log-start-offset-checkpoint";
+
     private static final Logger LOG = LoggerFactory.getLogger(LogStart.class);
 
     /** The file has the offset, the leader epoch and 1 for a client's order, and then their checksum. */
@@ -84,14 +88,20 @@ public final class LogStart {
     /** The deletions that the previous process stored, by the folders of their logs. Call it before they are loaded. */
     public static Map<File, Stored> readAll(File logDirectory) {
         Map<File, Stored> all = new HashMap<>();
+        long checkpointed = new File(logDirectory, CHECKPOINT).lastModified();
         for (File folder : Objects.requireNonNullElse(logDirectory.listFiles(), new File[0])) {
             File file = new File(folder, FILE_NAME);
+            File link = new File(folder, LOADING);
             try {
                 if (file.length() == FILE_BYTES) {
                     all.put(folder, parse(ByteBuffer.wrap(Files.readAllBytes(file.toPath()))));
+                    Files.deleteIfExists(link.toPath());
+                    Files.createLink(link.toPath(), file.toPath());
+                } else if (link.length() == FILE_BYTES && link.lastModified() >= checkpointed) {
+                    all.put(folder, parse(ByteBuffer.wrap(Files.readAllBytes(link.toPath()))));
                 }
-            } catch (IOException e) {
-                LOG.warn("Cannot read {}: {}. Deleted records may become readable again.", file, e.toString());
+            } catch (IOException | UnsupportedOperationException e) {
+                LOG.warn("Cannot keep {}: {}. Deleted records may become readable again.", file, e.toString());
             }
         }
         return all;
@@ -115,6 +125,7 @@ public final class LogStart {
             write(new Stored(new Deletion(offset, former.deletion().leaderEpoch()), former.byClient()));
             flush();
         }
+        new File(log.dir(), LOADING).delete();
     }
 
     /** Call it under the log's lock. A failure is not fatal, because deletions have to work on a full disk. */
