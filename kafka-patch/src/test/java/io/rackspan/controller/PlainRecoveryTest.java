@@ -127,6 +127,27 @@ final class PlainRecoveryTest extends RecoveringTopic {
         assertEquals(1, controller.leader());
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, 900, 2", "1, 900, 2", "1, 50, 1"})
+    void aRestoredLastLeaderLosesToCommittedRecordsOfALaterEpoch(int level, long committed, int winner)
+            throws Exception {
+        create(level, true);
+        // Broker 1 is backed up with offsets 50 to 54 of epoch 0, which it truncates when it returns.
+        controller.fence(1);
+        controller.heartbeat(1, false);
+        controller.alterIsr(1, 2, 3);
+        controller.fence(3, 2);
+        returnAfterCrash(2);
+        controller.fence(1);
+        returnAfterPowerCut(1);
+        returnAfterCrash(3);
+        report(1, 55);
+        report(3, 40);
+        report(log(2, 900, new Epoch(0, 0), new Epoch(1, 50)).committedBelow(committed),
+            controller.partition().leaderEpoch);
+        assertEquals(winner, controller.leader());
+    }
+
     @Test
     void anOperatorElectsTheLongestLiveLogAtLevel0() throws Exception {
         loseAll(0, true);

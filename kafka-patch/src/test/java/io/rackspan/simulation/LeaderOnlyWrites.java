@@ -40,6 +40,11 @@ final class LeaderOnlyWrites {
         led = now.hasLeader() ? now : led;
     }
 
+    /** The broker may have reported another log than the one that it has now. */
+    void rolledBack(int broker) {
+        led = led != null && led.leader == broker ? null : led;
+    }
+
     private boolean isElectedByLogs(PartitionRegistration now) {
         return noted.isr.length == 0 && !Replicas.contains(noted.elr, now.leader)
             && !noted.electable.mayLead(now.leader) && now.leaderRecoveryState == LeaderRecoveryState.RECOVERED;

@@ -142,6 +142,21 @@ final class Promises {
         }
     }
 
+    /** True if another record was committed at that offset. */
+    boolean hasOther(long offset, int record) {
+        return entries.values().stream()
+            .anyMatch(entry -> entry.offset == offset && entry.record != record && entry.terms != null);
+    }
+
+    /**
+     * A restored volume has brought back a truncated record at this offset. Recovery cannot always tell that log from
+     * the right one, which "Limits of recovery" in docs/design.md describes.
+     */
+    void contradicted(int offset) {
+        entries.values().stream().filter(entry -> entry.offset >= offset && entry.terms != null)
+            .forEach(entry -> entry.terms = Terms.WEAKEST);
+    }
+
     private boolean isCovered(Entry entry) {
         return set.budget.covers(entry.window, entry.terms == null ? Terms.WEAKEST : entry.terms);
     }

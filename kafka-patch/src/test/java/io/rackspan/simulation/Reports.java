@@ -48,7 +48,7 @@ final class Reports {
         List<LogReport.Epoch> epochs = log.leaderEpochCache().epochEntries().stream()
             .map(entry -> new LogReport.Epoch(entry.epoch(), entry.startOffset())).toList();
         return new LogReport(replica.id, replica.broker.epoch(), RecoveryKnockout.intactSince(world, replica.broker),
-            log.logEndOffset(), epochs).from(start(world, log));
+            log.logEndOffset(), epochs).committedBelow(log.highWatermark()).from(start(world, log));
     }
 
     private static long start(World world, MemoryLog log) {

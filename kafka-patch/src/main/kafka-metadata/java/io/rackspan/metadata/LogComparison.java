@@ -185,7 +185,16 @@ final class LogComparison {
         boolean isOutdated = isSuspect(log)
             ? isProven(other) && !isProven(log) && log.lastEpoch() < partition.leaderEpoch - 1
             : later.partitionEpoch() > departure(log).partitionEpoch() && log.lastEpoch() < later.leaderEpoch();
-        return isOutdated && !other.isPrefixOf(log);
+        return isOutdated && !other.isPrefixOf(log) && !wentBack(other, log);
+    }
+
+    /**
+     * True if a log without a proof ends before an epoch that the witness has seen committed, and no election since
+     * can have dropped that epoch. It is then an older state of its replica, however late that replica departed.
+     */
+    private boolean wentBack(LogReport log, LogReport witness) {
+        return !departure(log).isIntact(log) && log.lastEpoch() != LogReport.UNKNOWN_EPOCH
+            && log.lastEpoch() < witness.committedEpoch() && witness.committedEpoch() >= state.deleted().historyEpoch();
     }
 
     /**

@@ -6,6 +6,7 @@ import io.rackspan.protocol.TaggedField;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -18,14 +19,18 @@ import java.util.List;
  * @param epochs      the latest leader epochs that have records in the log, oldest first; they describe no offset below
  *                    the log start, so a log that retention has emptied has none
  * @param cleanStart  true if the broker started after a clean shutdown; shown to operators, but no proof
+ * @param committedEpoch the leader epoch of the last record below the high watermark, or {@link #UNKNOWN_EPOCH}
  */
 public record LogReport(int replica, long brokerEpoch, long intactSince, long endOffset, List<Epoch> epochs,
-                        boolean cleanStart) {
+                        boolean cleanStart, int committedEpoch) {
 
     /** The number of leader epochs that a report describes at most. */
     public static final int MAX_EPOCHS = 16;
 
     public static final int UNKNOWN_EPOCH = -1;
+
+    /** The committed epoch is stored as an epoch with this start, which earlier builds drop as having no records. */
+    private static final long COMMITTED = Long.MAX_VALUE;
 
     /** A leader epoch and the offset of its first record. */
     public record Epoch(int epoch, long startOffset) { }
@@ -40,16 +45,26 @@ public record LogReport(int replica, long brokerEpoch, long intactSince, long en
         this(replica, brokerEpoch, intactSince, endOffset, epochs, false);
     }
 
+    public LogReport(int replica, long brokerEpoch, long intactSince, long endOffset, List<Epoch> epochs,
+                     boolean cleanStart) {
+        this(replica, brokerEpoch, intactSince, endOffset, epochs, cleanStart, UNKNOWN_EPOCH);
+    }
+
+    public LogReport committedBelow(long highWatermark) {
+        return new LogReport(replica, brokerEpoch, intactSince, endOffset, epochs, cleanStart,
+            epochAt(highWatermark - 1));
+    }
+
     /** This report without the epochs of the offsets below a start offset. */
     public LogReport from(long start) {
         List<Epoch> later = epochs.stream().filter(epoch -> epoch.epoch >= epochAt(start))
             .map(epoch -> new Epoch(epoch.epoch, Math.max(start, epoch.startOffset))).toList();
-        return new LogReport(replica, brokerEpoch, intactSince, endOffset, later, cleanStart);
+        return new LogReport(replica, brokerEpoch, intactSince, endOffset, later, cleanStart, committedEpoch);
     }
 
     /** This report without a proof that reaches back before its own registration. */
     LogReport withoutProof() {
-        return new LogReport(replica, brokerEpoch, brokerEpoch, endOffset, epochs, cleanStart);
+        return new LogReport(replica, brokerEpoch, brokerEpoch, endOffset, epochs, cleanStart, committedEpoch);
     }
 
     /** The first offset that the report describes: the log start or a later one, and the end of an empty log. */
@@ -84,7 +99,11 @@ public record LogReport(int replica, long brokerEpoch, long intactSince, long en
         out.writeLong(brokerEpoch);
         out.writeLong(intactSince);
         out.writeLong(endOffset);
-        TaggedField.writeList(out, epochs, (epoch, list) -> {
+        List<Epoch> stored = new ArrayList<>(epochs);
+        if (committedEpoch != UNKNOWN_EPOCH) {
+            stored.add(new Epoch(committedEpoch, COMMITTED));
+        }
+        TaggedField.writeList(out, stored, (epoch, list) -> {
             list.writeInt(epoch.epoch);
             list.writeLong(epoch.startOffset);
         });
@@ -92,7 +111,12 @@ public record LogReport(int replica, long brokerEpoch, long intactSince, long en
     }
 
     static LogReport read(DataInput in) throws IOException {
-        return new LogReport(in.readInt(), in.readLong(), in.readLong(), in.readLong(),
-            TaggedField.readList(in, list -> new Epoch(list.readInt(), list.readLong())), in.readBoolean());
+        int replica = in.readInt();
+        long brokerEpoch = in.readLong();
+        long intactSince = in.readLong();
+        long endOffset = in.readLong();
+        List<Epoch> stored = TaggedField.readList(in, list -> new Epoch(list.readInt(), list.readLong()));
+        return new LogReport(replica, brokerEpoch, intactSince, endOffset, stored, in.readBoolean(), stored.stream()
+            .filter(epoch -> epoch.startOffset == COMMITTED).mapToInt(Epoch::epoch).max().orElse(UNKNOWN_EPOCH));
     }
 }

@@ -270,7 +270,7 @@ public final class LogReporter implements MetadataPublisher {
             .map(entry -> new LogReport.Epoch(entry.epoch(), entry.startOffset())).toList();
         LogReport report =
             new LogReport(brokerId, own.brokerEpoch, own.provenEpochs.get(0), log.logEndOffset(), epochs, cleanStart)
-                .from(Math.max(log.logStartOffset(), now.leaderless.get(id)));
+                .committedBelow(log.highWatermark()).from(Math.max(log.logStartOffset(), now.leaderless.get(id)));
         int leaderEpoch = now.image.topics().getPartition(id.topicId(), id.partition()).leaderEpoch;
         entries.add(new LogReports.Entry(id.topicId(), id.partition(), leaderEpoch, directory, report));
     }
