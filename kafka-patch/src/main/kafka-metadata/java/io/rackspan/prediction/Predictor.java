@@ -3,6 +3,7 @@ package io.rackspan.prediction;
 
 import org.apache.kafka.common.config.TopicConfig;
 
+import io.rackspan.common.Rule;
 import io.rackspan.metadata.ElectableLeaders;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.prediction.ClusterView.Partition;
@@ -176,9 +177,17 @@ public final class Predictor {
         boolean takes = leads && refusal == null && !frozen;
         String reason = !leads && partition.leader() == NONE ? leaderless() : refusal != null ? words(refusal, partition.isr()) :
             leads && complete && !frozen ? "" : "no quorum of controllers is left, so the leader and the ISR " + partition.isr() + " cannot change";
-        return prediction(leads ? partition.leader() : NONE, leads && complete ? isr : partition.isr(), Verdict.of(takes && complete),
+        Prediction found = prediction(leads ? partition.leader() : NONE, leads && complete ? isr : partition.isr(), Verdict.of(takes && complete),
             Verdict.of(takes && (complete || isAcknowledgedByFew())), Verdict.of(leads && complete && !frozen && rule.movesHighWatermark(partition.isr())),
             Verdict.of(leads), refusal, reason);
+        return leads && found.visible() == Verdict.NO && Rule.EARLY_FAILOVER.isAvailable(view.level()) ? withDoubtfulEarlyAcks(found) : found;
+    }
+
+    /** A broker that has had no such writes recently acknowledges none without either its followers or the controller. */
+    private Prediction withDoubtfulEarlyAcks(Prediction p) {
+        Verdict few = rule.hasSets() ? p.writableFew() : p.writableFew().and(Verdict.UNKNOWN);
+        return new Prediction(p.topic(), p.partition(), p.leader(), p.isr(), p.writable(), few, Verdict.UNKNOWN, p.readable(), p.visible(),
+            p.electable(), p.safe(), p.safeFew(), p.refusal(), p.reason());
     }
 
     private boolean isAcknowledgedByFew() {
