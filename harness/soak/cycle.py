@@ -26,6 +26,7 @@ from harness.soak.equal_logs import Cleanup
 from harness.soak.inject import FaultPlace
 from harness.soak.leaders import NeedsOperator
 from harness.soak.saturation import ROLLING, Saturation, cleaned_topics, create_cleaned, saturated
+from harness.soak.variants import Variant
 
 # Short transactions share their requests to the coordinator and their marker requests, and one is always ending.
 SHORT_TRANSACTION_PRODUCERS = 11
@@ -47,6 +48,7 @@ def run_cycle(
     reported: dict[str, Any] | None = None,
     progress: Progress | None = None,
     saturation: Saturation | None = None,
+    variant: Variant = "",
 ) -> Path:
     """Writes to a new topic while `story` plays, heals, reads all, and returns the run folder.
 
@@ -56,9 +58,11 @@ def run_cycle(
     acks=min.insync.replicas, another one with these repeats, and at level 2 of rackspan.version the transactions have
     them too: below it, they may lose records.
     With `saturation`, segments roll, and two more topics get the load of `harness.soak.saturation`.
+    The `variant` adds a producer with acks=1, or requires one rack and has no writes that would start an electable set.
     `min_racks` 0: the topic gets no such setting, as the stock distribution has none. Raises RackspanError.
     """
     progress = progress or Progress()
+    min_racks = 1 if variant == "one rack" else min_racks
     settings = {MIN_REPLICAS: min_replicas} | ({MIN_RACKS: min_racks} if min_racks else {})
     settings |= ROLLING if saturation else {}
     enough = min(100, max(20, int(rate)))
@@ -75,7 +79,7 @@ def run_cycle(
         with load_clients(run, resident) as load, Observer(run, name, len(assignment), lambda: _bootstrap(cluster)):
             with ExitStack() as more:
                 with progress.step("saturating load" if saturation else "load"):
-                    producers = _start(load, cluster, name, rate)
+                    producers = _start(load, cluster, name, rate, variant)
                     bulk = None
                     if saturation:
                         limit, transactions = saturation.bandwidth, _allows_transactions(cluster)
@@ -126,12 +130,14 @@ def short_transactions(transactional: Produce) -> list[Produce]:
     ]
 
 
-def _start(load: LoadClients, cluster: KafkaCluster, topic: str, rate: float) -> list[LoadClient]:
-    requested = cycle_producers(cluster.bootstrap, topic, rate, cluster.formatted_level)
+def _start(load: LoadClients, cluster: KafkaCluster, topic: str, rate: float, variant: Variant) -> list[LoadClient]:
+    requested = cycle_producers(cluster.bootstrap, topic, rate, 0 if variant == "one rack" else cluster.formatted_level)
     if _allows_transactions(cluster):
         requested += short_transactions(requested[-1])
     else:
         requested = [produce for produce in requested if not produce.transaction_records]
+    if variant == "acks=1":
+        requested.append(replace(requested[0], producer="leader-only", acks="1", idempotence=False))
     started = [load.start(produce, cluster) for produce in requested]
     for process in started:
         process.resume()

@@ -23,10 +23,13 @@ from harness.recording.degrades import DEGRADE
 from harness.soak.deletions import delete_behind_rack
 from harness.soak.disks import cut_power_twice, is_mounted, known_start_failure_repaired, lose_rack, restore, run_low
 from harness.soak.leaders import wait_for_leaders
+from harness.soak.lost_records import damage_segment, roll_back_last_leader
 from harness.soak.outage import outage
 from harness.soak.place import FaultPlace as FaultPlace
 from harness.soak.relay import ENABLE, busiest_relay
 from harness.soak.schedule import OUTAGES, ScheduledFault
+from harness.soak.tombstones import outlast_tombstones
+from harness.soak.unreplicated import pause_with_acks_1
 
 _HARMLESS = ("message.max.bytes", 2_000_000)  # a default of the cluster that no record comes near
 _AHEAD_SECONDS = 0.7  # shorter than a broker session, so that the paused followers can be elected
@@ -59,6 +62,14 @@ def _inject(place: FaultPlace, fault: ScheduledFault) -> None:
             restore(place, fault, _target(place, fault))
         case "delete_records":
             delete_behind_rack(place, fault)
+        case "outlast_tombstones" | "roll_back_tombstones":
+            outlast_tombstones(place, fault)
+        case "roll_back":
+            roll_back_last_leader(place, fault)
+        case "delete_segment" | "cut_segment":
+            damage_segment(place, fault)
+        case "pause_with_acks_1":
+            pause_with_acks_1(place, fault)
         case "lose_rack":
             lose_rack(place, fault)
         case "cut_behind_pause":

@@ -14,6 +14,7 @@ from harness.common.atomic_files import write_aside
 from harness.common.errors import Exit
 from harness.common.own_files import require_own
 from harness.soak.schedule import MINIMUMS, ScheduledFault
+from harness.soak.variants import WORDS
 
 SIGNATURES = {"soak.json": r'(?s)"cycles": .*"anomalies": ', "soak.md": r"\| longest silence"}
 _TOTALS = ("sent", "acknowledged", "refused", "unknown")
@@ -149,8 +150,13 @@ class Soak:
         never = f"never exercised, so this soak did not test: {', '.join(self.untried)}" if self.untried else ""
         lost = lost_to_elections([c.verdict for c in self.cycles])
         tables = (self.by_kind(), self.table(), self.tried())
-        sentences = (self.cleanup(), self.compared_bytes(), self.internal_logs(), self.relay(), never, lost)
-        return "\n\n".join(filter(None, (self.options(), *tables, *sentences)))
+        sentences = (self.variants(), self.cleanup(), self.compared_bytes(), self.internal_logs(), self.relay())
+        return "\n\n".join(filter(None, (self.options(), *tables, *sentences, never, lost)))
+
+    def variants(self) -> str:
+        """The sentence on the cycles with a variant of the load; empty where there were none."""
+        found = {name: [str(c.number) for c in self.cycles if c.verdict.get("variant") == name] for name in WORDS}
+        return "; ".join(f"cycles with {WORDS[name]}: {', '.join(cycles)}" for name, cycles in found.items() if cycles)
 
     def compared_bytes(self) -> str:
         """The sentence on the replicas of the cycles' topics; empty for a soak that did not compare their bytes."""
@@ -249,6 +255,16 @@ def words(fault: ScheduledFault) -> str:
         return "the active controller loses its disk"
     if fault.what == "delete_records":
         return f"rack {fault.target} misses a deletion, and returns first after a crash of the others"
+    if fault.what == "outlast_tombstones":
+        return f"rack {fault.target} is away for longer than tombstones are kept"
+    if fault.what == "roll_back_tombstones":
+        return f"rack {fault.target} goes back to a snapshot that is older than tombstones are kept"
+    if fault.what == "roll_back":
+        return f"rack {fault.target} leads last, goes back to a snapshot and returns first"
+    if fault.what in ("delete_segment", "cut_segment"):
+        return f"the {fault.much} segment of {fault.target} is {'cut' if fault.what == 'cut_segment' else 'deleted'}"
+    if fault.what == "pause_with_acks_1":
+        return f"rack {fault.target} pauses briefly after writes with acks=1"
     if fault.what == "degrade":
         return f"power cut of rack {fault.other}{tail}, degrade to rack {fault.target}"
     whom = "" if fault.whom == "all" else f" {fault.whom}"

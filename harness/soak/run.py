@@ -30,7 +30,9 @@ from harness.soak.parts import carried_on
 from harness.soak.relay import ENABLE, RelayCounters, for_relay
 from harness.soak.results import Cycle, Soak, words
 from harness.soak.saturation import BROKER_SETTINGS, Saturation, cleaned_topics
-from harness.soak.schedule import EVERYWHERE, Kind, ScheduledFault, schedule, without_degrades
+from harness.soak.schedule import EVERYWHERE, TOMBSTONES, Kind, ScheduledFault, schedule, without_degrades
+from harness.soak.tombstones import CLEANER_SETTINGS
+from harness.soak.variants import WORDS, Variant, variant_of
 from harness.spec.cluster_spec import ClusterSpec
 from harness.spec.rackspan_level import formatted_level
 from harness.spec.replica_assignment import assignment
@@ -76,7 +78,7 @@ def run_soak(
     protected = min_racks > 1 and DEGRADES in find(spec.distribution).patches
     kinds = kinds if protected else _for_unprotected_topics(kinds)
     with (
-        KafkaCluster.running(_with_settings(spec, saturation), progress=progress) as cluster,
+        KafkaCluster.running(_with_settings(spec, saturation, kinds), progress=progress) as cluster,
         resident_of(cluster) as resident,
         _evaluating(out) as evaluate,
         _logs_kept_on_failure(cluster, soak, out),
@@ -94,7 +96,10 @@ def run_soak(
         waiting: _Waiting | None = None
         for number in range(first, first + cycles):
             faults = list(script[number - 1]) if script else faults_of(cluster, seed, number, kinds, faults_per_cycle)
-            progress.note(f"cycle {number} of seed {seed}: {', then '.join(map(words, faults))}")
+            one_each = max(spec.racks.values()) == 1
+            variant = variant_of(number, faults, one_broker_each=one_each) if protected and not script else ""
+            load = f", with {WORDS[variant]}" if variant else ""
+            progress.note(f"cycle {number} of seed {seed}{load}: {', then '.join(map(words, faults))}")
             stuck: Cycle | None = None
             try:
                 run = play(
@@ -109,6 +114,7 @@ def run_soak(
                     progress=progress,
                     saturation=saturation if saturation.includes(number) else None,
                     counters=counters,
+                    variant=variant,
                 )
             except NeedsOperator as e:
                 stuck = Cycle.stuck(number, e.run, faults, e.partitions)
@@ -123,7 +129,7 @@ def run_soak(
             name = f"cycle-{number}"
             for topic in (name, *(cleaned_topics(name) if saturation.includes(number) else ())):
                 Topics(cluster.bootstrap).delete(topic)
-            waiting = _Waiting(number, run, faults, evaluate(run), counters.take() if counters else None)
+            waiting = _Waiting(number, run, faults, evaluate(run), counters.take() if counters else None, variant)
         else:
             if waiting is not None:
                 _evaluated(soak, out, waiting, progress)
@@ -134,10 +140,11 @@ def run_soak(
     return soak
 
 
-def _with_settings(spec: ClusterSpec, saturation: Saturation) -> ClusterSpec:
+def _with_settings(spec: ClusterSpec, saturation: Saturation, kinds: Sequence[Kind]) -> ClusterSpec:
     # The checker needs the whole metadata log, and a controller with a new disk would start from a snapshot.
     controller = {"metadata.log.max.snapshot.interval.ms": "0"} if spec.controllers >= 3 else {}
-    broker = BROKER_SETTINGS if saturation.share else {}
+    broker = CLEANER_SETTINGS if any(what in TOMBSTONES for what, _ in kinds) else {}
+    broker = broker | (BROKER_SETTINGS if saturation.share else {})
     return spec.model_copy(update={"controller": controller | spec.controller, "broker": broker | spec.broker})
 
 
@@ -190,6 +197,7 @@ class _Waiting:
     faults: list[ScheduledFault]
     verdict: Future[dict[str, Any]]
     relayed: dict[str, Any] | None
+    variant: Variant
 
 
 def _evaluated(soak: Soak, out: Path, cycle: _Waiting, progress: Progress) -> None:
@@ -198,7 +206,8 @@ def _evaluated(soak: Soak, out: Path, cycle: _Waiting, progress: Progress) -> No
         with progress.step(f"cycle {cycle.number} evaluated"):
             cycle.verdict.result()
     relayed = {"relay": cycle.relayed} if cycle.relayed else {}
-    done = Cycle(cycle.number, cycle.run.name, cycle.faults, cycle.verdict.result() | relayed)
+    variant = {"variant": cycle.variant} if cycle.variant else {}
+    done = Cycle(cycle.number, cycle.run.name, cycle.faults, cycle.verdict.result() | relayed | variant)
     done.add_compared_bytes(comparisons_in(cycle.run))
     _add(soak, out, done, progress)
 
@@ -246,6 +255,7 @@ def play(
     progress: Progress | None = None,
     saturation: Saturation | None = None,
     counters: RelayCounters | None = None,
+    variant: Variant = "",
 ) -> Path:
     """One cycle with these faults, one after another, on a topic with a partition led by each broker; its run folder.
 
@@ -274,4 +284,5 @@ def play(
         reported={"cycle": number, "faults": [f.plain() for f in faults]},
         progress=progress,
         saturation=saturation,
+        variant=variant,
     )

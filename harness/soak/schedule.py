@@ -49,6 +49,12 @@ What = Literal[
     "disk_low",
     "restore",
     "delete_records",
+    "outlast_tombstones",
+    "roll_back_tombstones",
+    "roll_back",
+    "delete_segment",
+    "cut_segment",
+    "pause_with_acks_1",
     "switch_relay",
     "isolate",
     "kill_ahead",  # never drawn; only a script has it
@@ -101,6 +107,8 @@ MINIMUMS: tuple[What, ...] = (
     "minimum_expired",
 )
 OUTAGES: tuple[What, ...] = ("kill_racks", "kill_racks_lose_data", "kill_cluster", *MINIMUMS)
+TOMBSTONES: tuple[What, ...] = ("outlast_tombstones", "roll_back_tombstones")
+_SEGMENTS: tuple[What, ...] = ("delete_segment", "cut_segment")
 _RECOVERY: dict[Kind, int] = {
     ("replace_disk", "rack"): 2,
     ("replace_disk", "leader"): 3,
@@ -108,6 +116,10 @@ _RECOVERY: dict[Kind, int] = {
     ("kill_racks_lose_data", "all"): 6,
     ("kill_cluster", "all"): 2,
     ("delete_records", "rack"): 2,
+    **{(what, "rack"): 2 for what in TOMBSTONES},
+    ("roll_back", "rack"): 3,
+    **{(what, "node"): 3 for what in _SEGMENTS},
+    ("pause_with_acks_1", "rack"): 2,
     **{(what, "outage"): 2 for what in MINIMUMS},
     **{(what, "recovery"): 2 for what in MINIMUMS},
 }
@@ -174,8 +186,8 @@ class ScheduledFault:
 
     `target` is a rack or a node; "" is found when the time comes (the leader, the active controller). `other` is the
     second rack of a pair, the one that is paused while the target's power is cut, or the one whose power is cut before
-    a degrade to the target. `much` is a delay, a gap, a loss or the free share of a disk's reserve, with its unit.
-    The target of a relay's fault is its rack.
+    a degrade to the target. `much` is a delay, a gap, a loss or the free share of a disk's reserve, with its unit,
+    or the place of a segment. The target of a relay's fault is its rack.
 
     An outage kills the racks of `order` ("b,a,c"), `much` apart, and starts rack `other` first. Rack `target` loses
     what `loses` says. With `replicas_too`, min.insync.replicas changes together with min.insync.racks.
@@ -242,7 +254,7 @@ def left_out(can: Collection[str]) -> list[str]:
 def without_degrades(kinds: Sequence[Kind]) -> tuple[Kind, ...]:
     """The kinds that a cluster can have whose topics require no racks, or that knows no degrades."""
     # Without a minimum of racks, elections are those of Apache Kafka, which may elect a broker that has lost its data.
-    protected = ("degrade", "delete_records", *OUTAGES)
+    protected = ("degrade", "delete_records", "roll_back", "pause_with_acks_1", *TOMBSTONES, *_SEGMENTS, *OUTAGES)
     return tuple(kind for kind in kinds if kind[0] not in protected and kind != ("lose_rack", "all"))
 
 
@@ -294,6 +306,8 @@ def _fault(rng: random.Random, kind: Kind, racks: Sequence[str], brokers: Sequen
         return ScheduledFault(what, whom, target, 2 * seconds, much=rng.choice(_RESERVES_LEFT))
     if what == "power_cut_twice":
         return ScheduledFault(what, whom, target, seconds, much=f"{rng.randrange(2000, 9000)}ms")
+    if what in _SEGMENTS:
+        return ScheduledFault(what, whom, target, seconds, much=rng.choice(("oldest", "middle", "newest")))
     if what == "lose_rack":
         return ScheduledFault(what, whom, rack, seconds)
     return ScheduledFault(

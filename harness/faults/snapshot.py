@@ -1,0 +1,31 @@
+"""A volume that goes back to a snapshot without a reboot, so that none of its files shows the loss."""
+
+from __future__ import annotations
+
+import shlex
+
+from harness.cluster.kafka_cluster import KafkaCluster
+from harness.cluster.members import Targets
+from harness.cluster.node import KafkaNode
+from harness.faults.base import Events
+from harness.faults.process import nodes_down
+
+
+def take_snapshot(cluster: KafkaCluster, targets: Targets, *, events: Events | None = None) -> None:
+    """Copies the data directories of running nodes while those are paused. Raises RackspanError."""
+    with nodes_down(cluster, targets, how="pause", events=events, name="snapshot") as names:
+        for node in cluster.select(names):
+            node.host.remove(_snapshot(node))
+            node.host.run(["cp", "-a", f"{node.data_dir}/.", _snapshot(node)])
+
+
+def roll_back(node: KafkaNode) -> None:
+    """Takes a stopped node back to its snapshot. Files that still exist keep their inodes. Raises RackspanError."""
+    data, snapshot = shlex.quote(node.data_dir), shlex.quote(_snapshot(node))
+    newer = f"cd {data} && find . -mindepth 1 ! -exec test -e {snapshot}/{{}} ';' -prune -exec rm -rf {{}} +"
+    node.host.run(["sh", "-c", f"{newer} && cp -a {snapshot}/. . && sync --file-system ."])
+    node.host.remove(_snapshot(node))
+
+
+def _snapshot(node: KafkaNode) -> str:
+    return f"{node.host.root}/snapshot"
