@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 from contextlib import closing
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Message, Producer, TopicPartition
 
 from harness.admin.topics import Topics
 from harness.cluster.kafka_cluster import KafkaCluster
@@ -70,19 +70,21 @@ class _Writer:
     def __init__(self, bootstrap: str, topics: list[str]) -> None:
         self._producer = Producer({"bootstrap.servers": bootstrap, "acks": 1, "linger.ms": 0, "log_level": 0})
         self._number = 0
-        self.acknowledged: dict[str, set[bytes]] = {topic: set() for topic in topics}
+        self.acknowledged: dict[str, set[bytes | None]] = {topic: set() for topic in topics}
 
     def write(self, seconds: float) -> bool:
         """Writes every 10 ms, and returns True once each topic has acknowledged a record."""
         for _ in range(round(seconds * 100)):
-            for topic, values in self.acknowledged.items():
-                self._number += 1
-                self._producer.produce(
-                    topic, str(self._number), on_delivery=lambda error, sent, to=values: error or to.add(sent.value())
-                )
+            self._number += 1
+            for topic in self.acknowledged:
+                self._producer.produce(topic, str(self._number), on_delivery=self._delivered)
             pause(0.01)
             self._producer.poll(0)
         return all(self.acknowledged.values())
+
+    def _delivered(self, error: KafkaError | None, message: Message) -> None:
+        if error is None:
+            self.acknowledged[str(message.topic())].add(message.value())
 
 
 def _expired_sessions(cluster: KafkaCluster, broker: int) -> int:
