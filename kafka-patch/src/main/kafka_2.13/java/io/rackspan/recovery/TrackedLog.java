@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 /**
  * Records the start, the end and the valid gaps of one log, against which the next start checks it.
  *
- * @param deleted is told of each deletion, and returns true if the partition is protected
+ * @param deleted is told of each deletion, and returns true if it is to be stored
  */
 record TrackedLog(UnifiedLog log, LogStart logStart, LogEnds.Entry end, MemoryEnds.Entry endInMemory, ValidGaps gaps,
                   Predicate<UnifiedLog> deleted) implements LogObserver {

@@ -4,6 +4,7 @@ package io.rackspan.tools.racks.inspect;
 import org.junit.jupiter.api.Test;
 
 import io.rackspan.prediction.ClusterView;
+import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.tools.racks.common.CapturedOutput;
 import io.rackspan.tools.racks.common.PlannedSettings;
 import io.rackspan.tools.racks.common.Views;
@@ -63,5 +64,13 @@ final class VoidingSettingsTest {
         assertEquals(List.of(Views.MIN_RACKS), named(view(3, twoRacks, Map.of(Views.MIN_RACKS, "1"))));
         assertEquals(List.of(OFFSETS), named(view(3, Map.of(OFFSETS, "1"), Map.of(Views.MIN_RACKS, "2"))));
         assertEquals(List.of(), named(view(3, Map.of(OFFSETS, "1"), Map.of())));
+    }
+
+    @Test
+    void anExistingInternalTopicCountsByItsRacks() {
+        Topic orders = Views.topic("t", Map.of(Views.MIN_RACKS, "2"), Views.partition(List.of(1, 3)));
+        Topic offsets = Views.topic("__consumer_offsets", Map.of(), Views.partition(List.of(1, 2)));
+        assertEquals(List.of(OFFSETS), named(Views.of("aab", orders, offsets)));
+        assertEquals(List.of(), named(Views.of("acb", orders, offsets)));
     }
 }

@@ -70,12 +70,13 @@ public record VoidingSettings(List<Finding> findings) {
             int racks = Math.min(view.racks().size(), topics.stream().mapToInt(view::declaredMinRacks).max().orElse(1));
             new TreeMap<>(REPLICATION_FACTORS).forEach((name, setting) -> {
                 Topic existing = view.topics().get(name);
-                int replicas = existing == null ? Integer.parseInt(view.defaults().getOrDefault(setting, "" + racks))
-                    : existing.partitions().stream().mapToInt(each -> each.replicas().size()).min().orElse(racks);
-                if (replicas < racks) {
-                    found.add(new Finding(setting, List.of(name), false, setting + "=" + replicas + " leaves " + name
-                        + " in fewer than the " + racks + " racks that topics require. " + (existing == null
-                        ? "Raise it in server.properties." : "Add replicas with audit --repair.")));
+                int span = existing == null ? Integer.parseInt(view.defaults().getOrDefault(setting, "" + racks))
+                    : existing.partitions().stream().mapToInt(each -> view.span(each.replicas())).min().orElse(racks);
+                String effect = " in fewer than the " + racks + " racks that topics require. ";
+                if (span < racks) {
+                    found.add(new Finding(setting, List.of(name), false, existing == null
+                        ? setting + "=" + span + " would create " + name + effect + "Raise it in server.properties."
+                        : "The placement or " + setting + " has left " + name + effect + "Use audit --repair."));
                 }
             });
         }
