@@ -22,7 +22,7 @@ from harness.faults.process import heal, reported
 from harness.hosts.host import ProcessState
 from harness.recording.log_files import Loss, Tail, loss, recovery_points
 
-__all__ = ["CLEAN", "DISK_STATE", "POINTS", "SEGMENT_LIST", "lose_unflushed", "power_cut", "rack_power_cut"]
+__all__ = ["CLEAN", "DISK_STATE", "POINTS", "lose_unflushed", "power_cut", "rack_power_cut"]
 
 CLEAN = ".kafka_cleanshutdown"
 DISK_STATE = ".rackspan_disk_state"

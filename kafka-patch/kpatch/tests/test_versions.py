@@ -6,6 +6,7 @@ from kpatch import custom, upstream
 from kpatch.errors import KpatchError
 
 UP = upstream.load()
+DEPENDENCIES = "/".join(("gradle", "dependencies.gradle"))  # in Apache Kafka's repository, not in ours
 MARKER = "--- /dev/null\n+++ b/clients/src/main/java/p/New.java\n@@ -0,0 +1 @@\n+new\n"
 
 
@@ -13,7 +14,7 @@ def stock(name):
     return next(a.version for a in upstream.libraries("stock") if a.name == name)
 
 
-def bump(old, new, file="gradle/dependencies.gradle"):
+def bump(old, new, file=DEPENDENCIES):
     return f"--- a/{file}\n+++ b/{file}\n@@ -1 +1 @@\n-{old}\n+{new}\n"
 
 
