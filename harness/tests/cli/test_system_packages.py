@@ -163,8 +163,8 @@ def test_the_check_of_a_port_installs_what_a_build_needs(bare, tmp_path, monkeyp
     (port := tmp_path / "kafka-patch" / "bases" / "9.9.9").mkdir(parents=True)
     (port / "upstream.toml").touch()
     monkeypatch.setattr("harness.cli.verify_base.project_root", lambda: tmp_path)
-    assert CliRunner().invoke(app, ["verify-base", "1.2.3"]).exception.observed == "known: 9.9.9"
-    assert CliRunner().invoke(app, ["verify-base"]).exception.what == "not here"
+    assert "known: 9.9.9" in str(CliRunner().invoke(app, ["verify-base", "1.2.3"]).exception)
+    assert "not here" in str(CliRunner().invoke(app, ["verify-base"]).exception)
     assert bare == ["openjdk-17-jdk-headless", "gradle", "git"]
 
 

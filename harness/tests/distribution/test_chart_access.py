@@ -17,7 +17,7 @@ pytestmark = pytest.mark.variant
 
 SASL = {"tls": {"secretName": "a"}, "sasl": {"secretName": "b"}}
 POLICY = "NetworkPolicy/kafka-brokers"
-OWN_NAMESPACE = {"podSelector": {}}
+OWN_NAMESPACE: object = {"podSelector": {}}
 
 
 def outside(**more):

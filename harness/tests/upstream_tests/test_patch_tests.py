@@ -174,5 +174,6 @@ def test_assertions_and_nested_classes_run_as_in_kafkas_build(tmp_path):
     result = run_patch_tests(custom_build(tmp_path, [patch]), tmp_path, Progress())
 
     names = ("AssertTest", "InnerTest.In", "StaticTest.In", "Holder.In$Deep")
+    assert result is not None
     assert result.failed.keys() == {f"{COMMON}.{name}.fails()" for name in names}
     assert (result.passed, result.left_out) == (1, {})
