@@ -51,10 +51,20 @@ final class ControllerKnockout {
             world.controller.rewrite = records -> isPlanned(records) ? records : change(records, change -> electedInSync(world, change));
         if (world.isBroken(Rule.PLANNED_MEMBERS))
             world.controller.rewrite = records -> isPlanned(records) ? change(records, change -> electedInSync(world, change)) : records;
+        if (world.isBroken(Rule.LOWER_REFUSED))
+            world.controller.rewrite = records -> change(records, change -> electedByStock(world, change));
         world.controller.prefersAnyInSync = world.isBroken(Rule.PLANNED_MEMBERS);
         world.controller.acceptsElectable = world.isBroken(Rule.SETS_REFUSED);
         world.controller.lowersWithElectable = world.isBroken(Rule.SETS_LOWER_REFUSED);
         RecoveryKnockout.apply(world);
+    }
+
+    /** At level 0 the controller may be stock. When that elects an eligible replica, the others stay eligible. */
+    private static PartitionChangeRecord electedByStock(World world, PartitionChangeRecord change) {
+        PartitionRegistration now = world.controller.partition(change.partitionId());
+        if (world.controller.level() > 0 || now.hasLeader() || !Replicas.contains(now.elr, change.leader()))
+            return change;
+        return change.setEligibleLeaderReplicas(Replicas.toList(Replicas.copyWithout(now.elr, change.leader())));
     }
 
     /** The change with the end of a reassignment, if the partition is then as required. */

@@ -126,6 +126,7 @@ final class ReplicatedLog {
     ReplicaManager replicaManager(int broker, SwitchedConfig config, MetadataCache metadata) {
         UnifiedLog log = stub(UnifiedLog.class, call -> switch (call.getMethod().getName()) {
             case "logStartOffset" -> 0L;
+            case "damage" -> null;
             case "highWatermark" -> (long) highWatermark;
             case "read" -> read(call.<Long>getArgument(0));
             default -> unexpected(call);
