@@ -14,7 +14,9 @@
      step, and a replica joins the ISR or E with the leader's whole log. ElectableSet.tla covers requests in flight.
    - A deleted record stays in the sequence, and its offset is in `missing`. Reports describe only later offsets.
    - An intact suspect may end the wait at once. The controller can also wait for the last leader, which only removes
-     elections. Data loss keeps a prefix of the log; the simulation covers volumes that go back to another log.
+     elections. So does its wait for an operator when logs diverge and none is provably right.
+   - Data loss keeps a prefix of the log. The simulation covers volumes that go back to another log, and the rules that
+     keep such a log from winning or from abandoning another.
    - The leader epoch rises only when a leader is elected. *)
 EXTENDS Naturals, Sequences, FiniteSets, TLC
 

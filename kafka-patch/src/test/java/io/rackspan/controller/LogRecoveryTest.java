@@ -60,8 +60,9 @@ final class LogRecoveryTest extends RecoveringTopic {
         assertEquals(2, controller.leader());
     }
 
-    @Test
-    void anUncommittedRecordOfALaterEpochDoesNotBeatACommittedOne() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anUncommittedRecordOfALaterEpochDoesNotBeatACommittedOne(boolean hasProof) throws Exception {
         controller.createTopic(List.of(1, 2, 3), Map.of(RACKS, "2", REPLICAS, "2"));
         controller.fence(1);
         controller.heartbeat(1, false);
@@ -70,10 +71,18 @@ final class LogRecoveryTest extends RecoveringTopic {
         controller.fence(2, 3, 1);
         returnWithNewDisk(1);
         returnAfterPowerCut(2);
-        returnAfterPowerCut(3);
+        if (hasProof) {
+            returnAfterCrash(3);
+        } else {
+            returnAfterPowerCut(3);
+        }
         report(1, 0);
         report(2, 51, new Epoch(0, 0), new Epoch(1, 50));
         report(3, 51);
+        if (!hasProof) {
+            assertEquals(NOBODY, controller.leader(), "broker 3 may be a backup, and broker 2 right");
+            assertEquals(Errors.NONE, controller.elect(ElectionType.UNCLEAN));
+        }
         assertEquals(3, controller.leader());
     }
 

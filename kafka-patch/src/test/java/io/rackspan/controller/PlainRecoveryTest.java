@@ -127,10 +127,7 @@ final class PlainRecoveryTest extends RecoveringTopic {
         assertEquals(1, controller.leader());
     }
 
-    @ParameterizedTest
-    @CsvSource({"0, 900, 2", "1, 900, 2", "1, 50, 1"})
-    void aRestoredLastLeaderLosesToCommittedRecordsOfALaterEpoch(int level, long committed, int winner)
-            throws Exception {
+    private void restoreTheLastLeader(int level, long committed) throws Exception {
         create(level, true);
         // Broker 1 is backed up with offsets 50 to 54 of epoch 0, which it truncates when it returns.
         controller.fence(1);
@@ -145,7 +142,41 @@ final class PlainRecoveryTest extends RecoveringTopic {
         report(3, 40);
         report(log(2, 900, new Epoch(0, 0), new Epoch(1, 50)).committedBelow(committed),
             controller.partition().leaderEpoch);
-        assertEquals(winner, controller.leader());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aRestoredLastLeaderLosesToCommittedRecordsOfALaterEpoch(int level) throws Exception {
+        restoreTheLastLeader(level, 900);
+        assertEquals(2, controller.leader());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1", "0, 2", "1, 1", "1, 2"})
+    void anOperatorChoosesBetweenLogsThatMayBothBeCommitted(int level, int chosen) throws Exception {
+        restoreTheLastLeader(level, 50);
+        controller.balance();
+        assertEquals(NOBODY, controller.leader());
+        controller.fence(3 - chosen);
+        controller.balance();
+        assertEquals(NOBODY, controller.leader(), "stopping a broker is not yet a choice");
+        assertEquals(Errors.NONE, controller.elect(ElectionType.UNCLEAN));
+        assertEquals(chosen, controller.leader());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void theTailOfADeposedLeaderCausesNoWaitAfterAPowerCut(int level) throws Exception {
+        create(level, true);
+        controller.fence(1);
+        controller.fence(3, 2);
+        for (int broker = 1; broker <= 3; broker++) {
+            returnAfterPowerCut(broker);
+        }
+        report(1, 55);
+        report(3, 50);
+        report(2, 52, new Epoch(0, 0), new Epoch(1, 50));
+        assertEquals(2, controller.leader());
     }
 
     @Test

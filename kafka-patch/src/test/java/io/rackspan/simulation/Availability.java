@@ -11,9 +11,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * When a partition must have a leader without an operator: when all replicas are back, and, if it is protected, when
- * one replica is back that could have followed the last leader and whose broker has lost nothing since. The second
- * rule lets a degraded site restart alone. With an empty ISR it needs the last leader too, as Kafka does.
+ * When a partition must have a leader without an operator: when all replicas are back without {@link Conflicts}, and,
+ * if it is protected, when one replica is back that could have followed the last leader and whose broker has lost
+ * nothing since. The second rule lets a degraded site restart alone. With an empty ISR it needs the last leader too, as
+ * Kafka does.
  */
 final class Availability {
 
@@ -67,7 +68,7 @@ final class Availability {
         }
         if (set.replicas().stream().allMatch(this::serves) && hasDefectOfStock()) {
             set.electUncleanly();
-        } else if (set.replicas().stream().allMatch(this::serves)) {
+        } else if (set.replicas().stream().allMatch(this::serves) && !set.conflicts.exist()) {
             world.violated(Violation.Kind.NO_LEADER, "all replicas of " + set.name + " are back: " + set.state());
         }
         boolean awaitsLastLeader =

@@ -69,6 +69,7 @@ final class Healing {
             world.check();
         }
         world.sets.forEach(set -> set.availability.check());
+        world.sets.forEach(set -> set.conflicts.resolve());
         world.check();
     }
 

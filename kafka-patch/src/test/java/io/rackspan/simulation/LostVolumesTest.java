@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.simulation;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -49,5 +50,17 @@ final class LostVolumesTest {
     void withTheSnapshotOfAStoppedBroker(int level) {
         needs(Rule.PROOF_OF_DEPARTURE, level,
             "STOP 1 0, SNAPSHOT 1 0, CALM 1 0, " + WRITE_AND_LEAVE + "ROLL_BACK 1 1, START 1 0, SETTLE 1 0");
+    }
+
+    @Test
+    void withARecordThatItHadTruncated() {
+        History history = new History(new Setup(List.of("a", "b", "c"), List.of(1, 2, 3), 2, 1, 2, 1, Set.of()),
+            History.steps("FENCE 1 0, PRODUCE_ONE 1 0, SNAPSHOT 1 0, CALM 2 0, PRODUCE_QUORUM 2 0, FETCH 1 1, "
+                + "DELIVER_PROMPT 2 0, FETCH 1 1, ROLL_BACK 1 1, KILL 2 0, START 2 0"));
+        Simulation.Outcome outcome = Simulation.play(history, Set.of(), null);
+        String story = String.join("\n", Simulation.story(history, Set.of()));
+        assertNull(outcome.violation(), story);
+        assertEquals(0, outcome.excused(), story);
+        assertTrue(story.contains("an operator chooses"), story);
     }
 }

@@ -142,19 +142,11 @@ final class Promises {
         }
     }
 
-    /** True if another record was committed at that offset. */
-    boolean hasOther(long offset, int record) {
+    /** How many records a replica has that must not be lost, now or after an unclean election. */
+    long keptBy(HostedReplica replica) {
         return entries.values().stream()
-            .anyMatch(entry -> entry.offset == offset && entry.record != record && entry.terms != null);
-    }
-
-    /**
-     * A restored volume has brought back a truncated record at this offset. Recovery cannot always tell that log from
-     * the right one, which "Limits of recovery" in docs/design.md describes.
-     */
-    void contradicted(int offset) {
-        entries.values().stream().filter(entry -> entry.offset >= offset && entry.terms != null)
-            .forEach(entry -> entry.terms = Terms.WEAKEST);
+            .filter(entry -> (entry.kind != null || entry.terms != null) && entry.isIn(replica) && isCovered(entry))
+            .count();
     }
 
     private boolean isCovered(Entry entry) {

@@ -29,6 +29,7 @@ final class ReplicaSet {
     final Guarantee guarantee;
     final Availability availability;
     final LeaderOnlyWrites leaderOnlyWrites;
+    final Conflicts conflicts;
 
     private final World world;
 
@@ -41,6 +42,7 @@ final class ReplicaSet {
         this.guarantee = new Guarantee(world, this);
         this.availability = new Availability(world, this);
         this.leaderOnlyWrites = new LeaderOnlyWrites(world, this);
+        this.conflicts = new Conflicts(world, this);
     }
 
     HostedReplica on(int broker) {
@@ -59,6 +61,10 @@ final class ReplicaSet {
 
     List<Integer> replicas() {
         return Replicas.toList(registration().replicas);
+    }
+
+    List<HostedReplica> live() {
+        return replicas().stream().map(this::on).filter(HostedReplica::isLive).toList();
     }
 
     /** The replicas without those that a reassignment is adding. */
@@ -88,7 +94,10 @@ final class ReplicaSet {
         if (registration().leader >= 0) {
             return false;
         }
-        List<HostedReplica> live = replicas().stream().map(this::on).filter(HostedReplica::isLive).toList();
+        List<HostedReplica> live = live();
+        if (world.controller.level() > 0 && conflicts.exist()) {
+            conflicts.choose();
+        }
         world.controller.elect(index, ElectionType.UNCLEAN);
         if (registration().leader >= 0) {
             promises.electedUncleanly(live);

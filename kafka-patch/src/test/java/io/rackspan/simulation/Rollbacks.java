@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.stream.IntStream;
 
 /** The steps in which a broker's volume gets a snapshot, and goes back to it. */
 final class Rollbacks {
@@ -67,16 +66,8 @@ final class Rollbacks {
             replica.set.budget.crashed(broker.id, !older.entries.equals(replica.disk.entries));
             replica.set.guarantee.deletions.rolledBack();
             replica.set.leaderOnlyWrites.rolledBack(broker.id);
-            IntStream.range(0, older.entries.size()).filter(offset -> isRevived(replica, older, offset)).findFirst()
-                .ifPresent(replica.set.promises::contradicted);
             replica.disk.set(older);
         }
         return broker.id + " is down, and its volume goes back to the snapshot";
-    }
-
-    /** True if the snapshot has a record that a promised one has replaced. */
-    private static boolean isRevived(HostedReplica replica, Disk older, int offset) {
-        Disk.Entry entry = older.entries.get(offset);
-        return entry.exists() && replica.set.promises.hasOther(offset, entry.record());
     }
 }

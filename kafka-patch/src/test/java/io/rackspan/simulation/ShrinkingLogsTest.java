@@ -26,11 +26,15 @@ final class ShrinkingLogsTest {
         + "FETCH 3 1, ";
 
     private static void losesRecordsOnlyWithout(Rule rule, String steps) {
+        failsOnlyWithout(rule, Violation.Kind.LOST, steps);
+    }
+
+    private static void failsOnlyWithout(Rule rule, Violation.Kind kind, String steps) {
         History history = new History(THREE_RACKS, History.steps(steps));
         assertNull(Simulation.play(history, Set.of(), null).violation(),
             () -> String.join("\n", Simulation.story(history, Set.of())));
         Violation violation = Simulation.play(history, Set.of(rule), null).violation();
-        assertEquals(Violation.Kind.LOST, violation == null ? null : violation.kind,
+        assertEquals(kind, violation == null ? null : violation.kind,
             () -> String.join("\n", Simulation.story(history, Set.of(rule))));
     }
 
@@ -58,13 +62,18 @@ final class ShrinkingLogsTest {
         assertEquals("nothing is violated", story.get(story.size() - 1), () -> String.join("\n", story));
     }
 
-    /** Broker 3 never sees the record at offset 1, with which the log of broker 2 ends after its power cut. */
+    /**
+     * Broker 3 never sees the record at offset 1, with which the log of broker 2 ends after its power cut. The logs
+     * must not seem to conflict.
+     */
     @Test
     void lastCopyWasFetchedAfterCompaction() {
-        losesRecordsOnlyWithout(Rule.COMPACTED_EPOCHS, "PRODUCE 1 0, CALM 1 0, STOP 3 0, FENCE 1 0, SETTLE 1 0, "
+        failsOnlyWithout(Rule.COMPACTED_EPOCHS, Violation.Kind.NO_LEADER,
+            "PRODUCE 1 0, CALM 1 0, STOP 3 0, FENCE 1 0, SETTLE 1 0, "
             + "FETCH 1 1, DELIVER_PROMPT 1 0, PRODUCE 2 0, FLUSH 2 0, PRODUCE 2 0, FETCH 1 1, FETCH 1 1, "
             + "FETCH 1 1, COMPACT 1 1, "
             + "FENCE 2 0, START 3 0, SETTLE 1 0, FETCH 3 1, CALM 1 0, KILL 1 0, SETTLE 1 0, PRODUCE 2 0, FETCH 3 1, "
-            + "FETCH 3 1, KILL 3 0, SETTLE 1 0, START 3 0, POWER_CUT 2 0, SETTLE 1 0, START 2 0");
+            + "FETCH 3 1, KILL 3 0, SETTLE 1 0, START 3 0, FENCE 2 0, SETTLE 1 0, POWER_CUT 2 0, SETTLE 1 0, "
+            + "START 2 0");
     }
 }

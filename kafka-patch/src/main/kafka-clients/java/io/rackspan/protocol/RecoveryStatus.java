@@ -5,6 +5,7 @@ import org.apache.kafka.common.protocol.Message;
 
 import java.io.DataInput;
 import java.io.DataOutput;
+import java.io.EOFException;
 import java.io.IOException;
 import java.util.List;
 
@@ -81,18 +82,56 @@ public final class RecoveryStatus {
         }
     }
 
+    /** A replica with records that the candidate lacks. */
+    public static final class Conflict {
+
+        private final int replica;
+        private final long offset;
+
+        public Conflict(int replica, long offset) {
+            this.replica = replica;
+            this.offset = offset;
+        }
+
+        public int replica() {
+            return replica;
+        }
+
+        /** The first offset at which the two logs are known to differ. */
+        public long offset() {
+            return offset;
+        }
+
+        private void write(DataOutput out) throws IOException {
+            out.writeInt(replica);
+            out.writeLong(offset);
+        }
+
+        /** Brokers before 4.3.1-6 end the field before this list. */
+        private static List<Conflict> readAppended(DataInput in) throws IOException {
+            try {
+                return TaggedField.readList(in, list -> new Conflict(list.readInt(), list.readLong()));
+            } catch (EOFException e) {
+                return List.of();
+            }
+        }
+    }
+
     private static final TaggedField FIELD = new TaggedField(10_002);
 
     private final List<Replica> replicas;
     private final int candidate;
     private final List<Integer> awaited;
     private final List<Integer> complete;
+    private final List<Conflict> conflicts;
 
-    public RecoveryStatus(List<Replica> replicas, int candidate, List<Integer> awaited, List<Integer> complete) {
+    public RecoveryStatus(List<Replica> replicas, int candidate, List<Integer> awaited, List<Integer> complete,
+                          List<Conflict> conflicts) {
         this.replicas = List.copyOf(replicas);
         this.candidate = candidate;
         this.awaited = List.copyOf(awaited);
         this.complete = List.copyOf(complete);
+        this.conflicts = List.copyOf(conflicts);
     }
 
     /** The replicas in assignment order. */
@@ -115,10 +154,16 @@ public final class RecoveryStatus {
         return complete;
     }
 
+    /** What an election of the candidate discards. Empty unless the controller cannot tell which log is right. */
+    public List<Conflict> conflicts() {
+        return conflicts;
+    }
+
     /** The status in a described partition, or null if it has none. */
     public static RecoveryStatus in(Message partition) {
         return FIELD.read(partition, null, in -> new RecoveryStatus(TaggedField.readList(in, Replica::read),
-            in.readInt(), TaggedField.readList(in, DataInput::readInt), TaggedField.readList(in, DataInput::readInt)));
+            in.readInt(), TaggedField.readList(in, DataInput::readInt), TaggedField.readList(in, DataInput::readInt),
+            Conflict.readAppended(in)));
     }
 
     /** Adds the status to a described partition. */
@@ -128,6 +173,7 @@ public final class RecoveryStatus {
             out.writeInt(candidate);
             TaggedField.writeList(out, awaited, (id, ids) -> ids.writeInt(id));
             TaggedField.writeList(out, complete, (id, ids) -> ids.writeInt(id));
+            TaggedField.writeList(out, conflicts, Conflict::write);
         });
     }
 }

@@ -6,6 +6,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 
 import io.rackspan.protocol.RecoveryStatus;
+import io.rackspan.protocol.RecoveryStatus.Conflict;
 import io.rackspan.protocol.RecoveryStatus.Disk;
 
 import java.util.Comparator;
@@ -25,7 +26,9 @@ import java.util.stream.IntStream;
  * replica can then hold an uncommitted record of a higher epoch at the offset of a committed one. Such a log is
  * <em>abandoned</em> and is left out: a replica that was complete more recently has a different record there.
  *
- * <p>If any replica still has an acknowledged record, the longest log that is not abandoned has it too.
+ * <p>A log without a proof of an intact disk may be a restored backup, with records that its replica had truncated. It
+ * then looks like the right log of another history. The winner is therefore <em>contested</em>, and only an unclean
+ * election chooses it, if another log has different records and nothing shows that those were never committed.
  */
 final class LogComparison {
 
@@ -85,7 +88,7 @@ final class LogComparison {
         if (hasProvenLog() && !awaitsLastLeader()) {
             return longestLive();
         }
-        return longest(haveAllReported() ? reports : List.of()).flatMap(best ->
+        return longest(haveAllReported() && !isContested(reports) ? reports : List.of()).flatMap(best ->
             liveReports().stream().filter(report -> LENGTH.compare(report, best) == 0).reduce(this::better));
     }
 
@@ -137,10 +140,36 @@ final class LogComparison {
         List<RecoveryStatus.Replica> replicas = IntStream.of(partition.replicas).mapToObj(id -> report(id)
             .map(log -> new RecoveryStatus.Replica(id, disk(log), isAlive.test(id), log.lastEpoch(), log.endOffset()))
             .orElseGet(() -> new RecoveryStatus.Replica(id, Disk.ABSENT, isAlive.test(id), -1, -1))).toList();
-        List<Integer> awaited = haveAllReported()
+        boolean isContested = isContested(haveAllReported() ? reports : liveReports());
+        List<Integer> awaited = haveAllReported() && !isContested
             ? longest(reports).map(LogReport::replica).stream().toList()
             : IntStream.of(partition.replicas).filter(id -> !hasReported(id)).boxed().toList();
-        return new RecoveryStatus(replicas, longestLive().map(LogReport::replica).orElse(-1), awaited, holders);
+        Optional<LogReport> candidate = longestLive();
+        return new RecoveryStatus(replicas, candidate.map(LogReport::replica).orElse(-1), awaited, holders,
+            candidate.filter(log -> isContested).map(this::conflictsWith).orElse(List.of()));
+    }
+
+    private List<Conflict> conflictsWith(LogReport winner) {
+        return reports.stream().filter(log -> !log.isPrefixOf(winner))
+            .map(log -> new Conflict(log.replica(), log.firstDifference(winner))).toList();
+    }
+
+    /** True if the longest of these logs may lack a committed record that another one has. */
+    private boolean isContested(List<LogReport> logs) {
+        return logs.stream().noneMatch(this::isProven) && longest(logs)
+            .filter(winner -> logs.stream().anyMatch(log -> contests(log, winner, logs))).isPresent();
+    }
+
+    private boolean contests(LogReport log, LogReport winner, List<LogReport> logs) {
+        return log.lastEpoch() != LogReport.UNKNOWN_EPOCH && !log.isPrefixOf(winner) && !supersedes(winner, log)
+            && logs.stream().noneMatch(other -> other.isPrefixOf(winner) && outlasted(other, log));
+    }
+
+    /** True if a replica has lost nothing, and was complete when another one departed and after its last record. */
+    private boolean outlasted(LogReport log, LogReport other) {
+        Departure later = departure(log);
+        return later.isIntact(log) && later.partitionEpoch() >= departure(other).partitionEpoch()
+            && other.lastEpoch() < later.leaderEpoch();
     }
 
     private Optional<LogReport> longest(List<LogReport> logs) {
@@ -185,16 +214,20 @@ final class LogComparison {
         boolean isOutdated = isSuspect(log)
             ? isProven(other) && !isProven(log) && log.lastEpoch() < partition.leaderEpoch - 1
             : later.partitionEpoch() > departure(log).partitionEpoch() && log.lastEpoch() < later.leaderEpoch();
-        return isOutdated && !other.isPrefixOf(log) && !wentBack(other, log);
+        return isOutdated && !other.isPrefixOf(log) && (later.isIntact(other) || !supersedes(log, other));
     }
 
     /**
-     * True if a log without a proof ends before an epoch that the witness has seen committed, and no election since
-     * can have dropped that epoch. It is then an older state of its replica, however late that replica departed.
+     * True if a log has every committed record of an older one, even if either is a restored backup. It must have a
+     * record of a later epoch, which is either committed and not lost by an election since, or from a leader that had
+     * all that was committed until the other replica departed.
      */
-    private boolean wentBack(LogReport log, LogReport witness) {
-        return !departure(log).isIntact(log) && log.lastEpoch() != LogReport.UNKNOWN_EPOCH
-            && log.lastEpoch() < witness.committedEpoch() && witness.committedEpoch() >= state.deleted().historyEpoch();
+    private boolean supersedes(LogReport log, LogReport older) {
+        int departed = departure(older).leaderEpoch();
+        int lastLed = partition.leaderEpoch - 1;
+        return older.lastEpoch() != LogReport.UNKNOWN_EPOCH && older.lastEpoch() < log.lastEpoch()
+            && (log.lastEpoch() >= (departed < 0 ? lastLed : Math.min(departed, lastLed))
+                || log.committedEpoch() > older.lastEpoch() && log.committedEpoch() >= state.deleted().historyEpoch());
     }
 
     /**

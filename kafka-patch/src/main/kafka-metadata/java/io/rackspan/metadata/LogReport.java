@@ -8,6 +8,7 @@ import java.io.DataOutput;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A replica's description of its log, made while the partition has no leader and the log cannot change.
@@ -82,6 +83,14 @@ public record LogReport(int replica, long brokerEpoch, long intactSince, long en
         int theirs = other.epochAt(endOffset - 1);
         return endOffset <= other.endOffset
             && (lastEpoch() == UNKNOWN_EPOCH || theirs == UNKNOWN_EPOCH || theirs == lastEpoch());
+    }
+
+    /** The first offset that both reports describe with different epochs, or else the end of the shorter log. */
+    long firstDifference(LogReport other) {
+        long from = Math.max(startOffset(), other.startOffset());
+        return Stream.concat(epochs.stream(), other.epochs.stream()).mapToLong(Epoch::startOffset)
+            .filter(offset -> offset >= from && epochAt(offset) != other.epochAt(offset))
+            .reduce(Math.min(endOffset, other.endOffset), Math::min);
     }
 
     private int epochAt(long offset) {

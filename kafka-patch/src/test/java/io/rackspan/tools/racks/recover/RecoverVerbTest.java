@@ -94,6 +94,38 @@ final class RecoverVerbTest {
     }
 
     @Test
+    void conflictingLogsAreExplainedAndElectedOnlyOnRequest() throws Exception {
+        TopicPartition id = cluster.add("orders", 0, new RecoveryStatus(
+            List.of(running(1, Disk.UNCLEAN, 0, 55), running(2, Disk.UNCLEAN, 1, 900), stopped(3, 40)), 1, List.of(),
+            List.of(), List.of(new RecoveryStatus.Conflict(2, 50))));
+        assertEquals(new CapturedOutput(1, """
+            1 of 2 partition(s) have no leader.
+
+            orders-0
+              Cause: The logs have different records at the same offsets, and either may be the acknowledged ones. \
+            A disk that went back to a snapshot or a backup can cause this.
+              Waiting for: an operator to choose a log.
+              Election: --elect would choose broker 1. Acknowledged records that it lacks would be lost.
+              Conflict: From offset 50, electing broker 1 discards the records of broker 2, and electing broker 2 \
+            discards those of broker 1.
+              PARTITION  BROKER  RUNNING  DISK     LAST-EPOCH  LOG-END
+              orders-0   1       yes      unclean  0           55
+              orders-0   2       yes      unclean  1           900
+              orders-0   3       no       unclean  4           40
+
+            Next:
+              Where logs conflict, copy them, and keep one whose disk was not restored. Only a running broker is \
+            elected, so stop the others if the preview names a wrong one.
+              If you cannot wait, preview an election that may lose acknowledged records:
+                kafka-racks.sh --bootstrap-server kafka:9092 recover --elect --dry-run
+            """), recover(""));
+        assertEquals(1, recover("--elect").exitCode());
+        assertEquals(List.of(), cluster.requested);
+        assertEquals(0, recover(ELECT).exitCode());
+        assertEquals(List.of(id), cluster.requested);
+    }
+
+    @Test
     void listsVerdictThenCauseThenNextCommand() throws Exception {
         cluster.add("orders", 0, LAGGING);
         assertEquals(new CapturedOutput(1, """
@@ -125,7 +157,8 @@ final class RecoverVerbTest {
               "replicas": [{"broker": 1, "running": true, "disk": "new", "lastEpoch": null, "logEnd": 0},
                            {"broker": 2, "running": false, "disk": "absent", "lastEpoch": null, "logEnd": null},
                            {"broker": 3, "running": true, "disk": "intact", "lastEpoch": 4, "logEnd": 466}],
-              "awaited": [2], "complete": [2], "candidate": 3, "action": "none", "leader": null, "emptyDisk": false,
+              "awaited": [2], "complete": [2], "candidate": 3, "conflicts": [],
+              "action": "none", "leader": null, "emptyDisk": false,
               "error": null}]}"""), recover("-o json").json());
     }
 

@@ -35,6 +35,6 @@ public final class RecoveryStates {
     public static RecoveryStatus status(int candidate, List<Integer> complete, Replica... replicas) {
         List<Integer> awaited = Arrays.stream(replicas)
             .filter(replica -> !replica.isAlive() || replica.disk() == Disk.ABSENT).map(Replica::id).toList();
-        return new RecoveryStatus(List.of(replicas), candidate, awaited, complete);
+        return new RecoveryStatus(List.of(replicas), candidate, awaited, complete, List.of());
     }
 }

@@ -4,6 +4,7 @@ package io.rackspan.tools.racks.recover;
 import org.apache.kafka.common.TopicPartition;
 
 import io.rackspan.protocol.RecoveryStatus;
+import io.rackspan.protocol.RecoveryStatus.Conflict;
 import io.rackspan.protocol.RecoveryStatus.Disk;
 import io.rackspan.protocol.RecoveryStatus.Replica;
 
@@ -26,6 +27,8 @@ record LeaderlessPartition(TopicPartition id, List<Integer> replicas, List<Integ
     enum Finding {
         /** An election would pick an empty log, usually on a new disk, although an absent replica may have records. */
         EMPTY_DISK,
+        /** Logs have different records at the same offsets, and the controller cannot tell which were committed. */
+        LOGS_CONFLICT,
         /** An election would pick the longest log of a running replica, which may lack acknowledged records. */
         LOSS_POSSIBLE,
         /** Replicas are running, but the controller cannot choose one until they have reported their logs. */
@@ -44,8 +47,11 @@ record LeaderlessPartition(TopicPartition id, List<Integer> replicas, List<Integ
         if (status == null) {
             return Finding.LOGS_NOT_COMPARED;
         }
+        if (discardsRecordsForEmptyDisk(candidate())) {
+            return Finding.EMPTY_DISK;
+        }
         if (candidate() >= 0) {
-            return discardsRecordsForEmptyDisk(candidate()) ? Finding.EMPTY_DISK : Finding.LOSS_POSSIBLE;
+            return conflicts().isEmpty() ? Finding.LOSS_POSSIBLE : Finding.LOGS_CONFLICT;
         }
         boolean anyRuns = status.replicas().stream().anyMatch(Replica::isAlive);
         return anyRuns ? Finding.REPORTS_PENDING : Finding.NO_REPLICA_RUNNING;
@@ -66,6 +72,16 @@ record LeaderlessPartition(TopicPartition id, List<Integer> replicas, List<Integ
     /** The replicas that hold every acknowledged record unless they lost data, in ascending order. */
     List<Integer> complete() {
         return (status == null ? eligible : status.complete()).stream().sorted().toList();
+    }
+
+    /** The logs that differ from the candidate's, if the controller cannot tell which is right. */
+    List<Conflict> conflicts() {
+        return candidate() < 0 ? List.of() : status.conflicts();
+    }
+
+    /** True if no replica that returns will end the wait. */
+    boolean needsOperator() {
+        return !conflicts().isEmpty() && awaited().isEmpty();
     }
 
     Optional<Replica> replica(int broker) {

@@ -2,6 +2,7 @@
 package io.rackspan.tools.racks.recover;
 
 import io.rackspan.prediction.Verdict;
+import io.rackspan.protocol.RecoveryStatus.Conflict;
 import io.rackspan.protocol.RecoveryStatus.Replica;
 import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.recover.RecoveryClient.Snapshot;
@@ -38,10 +39,18 @@ final class RecoverDocument {
         fields.put("awaited", partition.awaited());
         fields.put("complete", partition.complete());
         fields.put("candidate", partition.candidate() < 0 ? null : partition.candidate());
+        fields.put("conflicts", partition.conflicts().stream().map(RecoverDocument::conflict).toList());
         fields.put("action", outcome.action());
         fields.put("leader", outcome.leader() < 0 ? null : outcome.leader());
         fields.put("emptyDisk", outcome.isEmptyDisk());
         fields.put("error", outcome.error());
+        return fields;
+    }
+
+    private static Map<String, Object> conflict(Conflict conflict) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("broker", conflict.replica());
+        fields.put("fromOffset", conflict.offset());
         return fields;
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.recover;
 
+import io.rackspan.protocol.RecoveryStatus.Conflict;
 import io.rackspan.protocol.RecoveryStatus.Disk;
 import io.rackspan.tools.racks.recover.LeaderlessPartition.Finding;
 
@@ -10,8 +11,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Explains the outcome for one partition. The text names brokers but no offsets, so that partitions with the same
- * finding have the same text and can be grouped by it.
+ * Explains the outcome for one partition. The text names offsets only for conflicting logs, so that other partitions
+ * with the same finding have the same text and can be grouped by it.
  */
 final class RecoverExplanation {
 
@@ -26,6 +27,9 @@ final class RecoverExplanation {
             lines.add("Waiting for: " + awaited(partition));
         }
         lines.add(election(outcome));
+        if (!outcome.hasLeader()) {
+            partition.conflicts().forEach(conflict -> lines.add(alternatives(partition.candidate(), conflict)));
+        }
         if (outcome.isEmptyDisk()) {
             boolean isNew = partition.replica(outcome.winner()).orElseThrow().disk() == Disk.NEW;
             String empty = isNew ? " has a new, EMPTY disk. " : " has an EMPTY log. ";
@@ -36,9 +40,17 @@ final class RecoverExplanation {
         return lines;
     }
 
+    private static String alternatives(int candidate, Conflict conflict) {
+        return "Conflict: From offset " + conflict.offset() + ", electing broker " + candidate
+            + " discards the records of broker " + conflict.replica() + ", and electing broker " + conflict.replica()
+            + " discards those of broker " + candidate + ".";
+    }
+
     private static String cause(LeaderlessPartition partition) {
         return switch (partition.finding()) {
             case EMPTY_DISK, LOSS_POSSIBLE -> "No running replica is known to have every acknowledged record.";
+            case LOGS_CONFLICT -> "The logs have different records at the same offsets, and either may be the "
+                + "acknowledged ones. A disk that went back to a snapshot or a backup can cause this.";
             case REPORTS_PENDING -> "The running replicas have not all reported their logs yet.";
             case NO_REPLICA_RUNNING -> "No replica is running.";
             case LOGS_NOT_COMPARED -> "No in-sync or eligible replica is available. The controller shows no logs: "
@@ -50,6 +62,9 @@ final class RecoverExplanation {
         if (partition.finding() == Finding.LOGS_NOT_COMPARED) {
             return (partition.awaited().isEmpty() ? "the last known leader" : brokers(partition.awaited(), "or"))
                 + ". After a crash or a loss of data, all replicas can be needed.";
+        }
+        if (partition.needsOperator()) {
+            return "an operator to choose a log.";
         }
         String awaited = partition.awaited().isEmpty() ? "the controller" : brokers(partition.awaited(), "and");
         return awaited + "." + (partition.complete().isEmpty() ? ""
@@ -71,7 +86,7 @@ final class RecoverExplanation {
 
     private static String prospect(ElectionOutcome outcome) {
         return switch (outcome.partition().finding()) {
-            case EMPTY_DISK, LOSS_POSSIBLE -> "--elect would choose " + choice(outcome);
+            case EMPTY_DISK, LOGS_CONFLICT, LOSS_POSSIBLE -> "--elect would choose " + choice(outcome);
             case REPORTS_PENDING -> "No replica can be elected until the reports arrive.";
             case NO_REPLICA_RUNNING -> "No replica can be elected until one is running.";
             case LOGS_NOT_COMPARED -> "--elect does not apply. Kafka's own unclean election does: it can pick any "
@@ -84,6 +99,10 @@ final class RecoverExplanation {
         if (outcome.winner() != outcome.partition().candidate()) {
             return choice + ", not broker " + outcome.partition().candidate() + " as planned, because a replica "
                 + "started or stopped. Acknowledged records that it lacks are lost.";
+        }
+        if (outcome.partition().finding() == Finding.LOGS_CONFLICT) {
+            return choice + ". Acknowledged records that it lacks" + (outcome.hasLeader() ? " are" : " would be")
+                + " lost.";
         }
         String where = outcome.partition().passedOver(outcome.winner()).isEmpty() ? "that it lacks"
             : "that exist only on " + passedOver(outcome);

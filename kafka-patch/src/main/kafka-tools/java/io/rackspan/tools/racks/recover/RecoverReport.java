@@ -153,6 +153,9 @@ final class RecoverReport {
         Set<Integer> stopped = new TreeSet<>();
         Set<Integer> unusable = new TreeSet<>();
         for (LeaderlessPartition partition : waiting) {
+            if (partition.needsOperator()) {
+                continue;
+            }
             List<Integer> needed = partition.awaited().isEmpty() ? partition.replicas() : partition.awaited();
             needed.stream().filter(broker -> !partition.running().contains(broker)).forEach(stopped::add);
             needed.stream().filter(partition::isRunningWithoutLog).forEach(unusable::add);
@@ -179,7 +182,12 @@ final class RecoverReport {
     }
 
     private void addElectionSteps(List<String> steps) {
-        if (!options.elect() && (isWaiting(Finding.LOSS_POSSIBLE) || isWaiting(Finding.EMPTY_DISK))) {
+        if (isWaiting(Finding.LOGS_CONFLICT)) {
+            steps.add("Where logs conflict, copy them, and keep one whose disk was not restored. Only a running broker "
+                + "is elected, so stop the others if the preview names a wrong one.");
+        }
+        if (!options.elect() && (isWaiting(Finding.LOSS_POSSIBLE) || isWaiting(Finding.EMPTY_DISK)
+                || isWaiting(Finding.LOGS_CONFLICT))) {
             steps.add("If you cannot wait, preview an election that may lose acknowledged records:");
             steps.add("  " + options.command("--elect", "--dry-run"));
         }

@@ -91,7 +91,8 @@ public final class RecoverVerb {
             return ElectionOutcome.of(partition, Action.NONE);
         }
         Finding finding = partition.finding();
-        boolean allowed = finding == Finding.LOSS_POSSIBLE || finding == Finding.EMPTY_DISK && options.allowEmptyDisk();
+        boolean allowed = finding == Finding.LOSS_POSSIBLE || finding == Finding.LOGS_CONFLICT
+            || finding == Finding.EMPTY_DISK && options.allowEmptyDisk();
         return ElectionOutcome.of(partition, allowed ? Action.WOULD_ELECT : Action.SKIPPED);
     }
 
