@@ -21,6 +21,7 @@ from system_tests.lib.networks import Test
 
 THIRD = "18fb57f6"  # 4.3.1-3
 FOURTH = "51e7c603"  # 4.3.1-4
+FIFTH = "01aacb4d"  # 4.3.1-5
 _RESOLVED = Path("build", "artifacts.json")
 
 

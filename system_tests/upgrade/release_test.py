@@ -5,7 +5,7 @@ from __future__ import annotations
 from system_tests.lib import acks, outages, values
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS
-from system_tests.lib.releases import THIRD, needs_release, release
+from system_tests.lib.releases import FIFTH, THIRD, needs_release, release
 from system_tests.lib.writers import Writers
 
 PREVIOUS = "261ad5f"  # 4.3.1-1, whose highest level is 2
@@ -60,8 +60,16 @@ class ReleaseUpgrade(RackTest):
     @needs_release(THIRD)
     def test_release_3_is_upgraded_and_starts_again_after_a_crash(self) -> None:
         """It reads the metadata of a missed deletion, and the files that a clean shutdown would have removed."""
-        current, third = self.spec("a:1").distribution, str(release(THIRD).home)
-        spec = self.spec("a:1,b:1,c:1", distribution=third, settings=PATIENT)
+        self.upgrade_and_crash(THIRD)
+
+    @needs_release(FIFTH)
+    def test_release_5_is_upgraded_and_starts_again_after_a_crash(self) -> None:
+        """It also reads the lists of segments, and the metadata log with the promises of brokers."""
+        self.upgrade_and_crash(FIFTH)
+
+    def upgrade_and_crash(self, commit: str) -> None:
+        current, earlier = self.spec("a:1").distribution, str(release(commit).home)
+        spec = self.spec("a:1,b:1,c:1", distribution=earlier, settings=PATIENT)
         with self.racks(spec, outages.ALLOWED, shared=False) as kafka:
             writers = Writers(self, kafka)
             writers.add("all", EVERY_ORDER, "all", **TWO_RACKS)
@@ -78,9 +86,9 @@ class ReleaseUpgrade(RackTest):
             values.expect_logs(kafka, {"trimmed": written[4:]})
 
             kafka.kafka.kill("all")
-            kafka.kafka.start("all", distribution=third)
+            kafka.kafka.start("all", distribution=earlier)
             kafka.kafka.wait_in_sync(outages.SECONDS)
             writers.wait_writable()
             writers.finish()
-            # That release may lose a log start in a crash.
+            # Release 3 may lose a log start in a crash.
             assert values.read(kafka, "trimmed") in (written, written[4:])
