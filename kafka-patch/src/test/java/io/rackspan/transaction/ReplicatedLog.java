@@ -122,15 +122,19 @@ final class ReplicatedLog {
         isFailing = false;
     }
 
-    /** The part of a broker's replica manager that a transaction coordinator uses. */
-    ReplicaManager replicaManager(int broker, SwitchedConfig config, MetadataCache metadata) {
-        UnifiedLog log = stub(UnifiedLog.class, call -> switch (call.getMethod().getName()) {
+    private UnifiedLog localLog() {
+        return stub(UnifiedLog.class, call -> switch (call.getMethod().getName()) {
             case "logStartOffset" -> 0L;
             case "damage" -> null;
             case "highWatermark" -> (long) highWatermark;
             case "read" -> read(call.<Long>getArgument(0));
             default -> unexpected(call);
         });
+    }
+
+    /** The part of a broker's replica manager that a transaction coordinator uses. */
+    ReplicaManager replicaManager(int broker, SwitchedConfig config, MetadataCache metadata) {
+        UnifiedLog log = localLog();
         RackGates gates = gates(broker, log, metadata);
         Partition partition = stub(Partition.class, call -> switch (call.getMethod().getName()) {
             case "leaderLogIfLocal" -> Option.apply(leader == broker ? log : null);
