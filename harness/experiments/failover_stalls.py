@@ -14,6 +14,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from datetime import datetime
+from itertools import pairwise
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -26,10 +27,7 @@ from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError, usage_error
 from harness.common.wait import Pending, pause, wait_for
 from harness.distribution.locate import find
-from harness.experiments.failover_clients import TOPIC, TRANSACTION_RATE, TRANSACTION_TOPIC, event_times
-from harness.experiments.failover_faults import FAULTS, OURS, STOCK, spec
-from harness.experiments.failover_table import LIMIT_S
-from harness.experiments.failover_trial import SECOND, longest_gap
+from harness.experiments.failover_spec import OURS, STOCK, failover_spec
 from harness.load.client import LoadClient, acked_per_second
 from harness.load.command import Produce, Read
 from harness.load.records import read_acks, read_reads
@@ -38,6 +36,12 @@ from harness.spec.cluster_spec import ClusterSpec, parse
 from harness.spec.profiles import KERNEL_BUFFERS
 
 RTT, PARTITIONS, RECORD_BYTES = "20ms", 24, 1000
+TOPIC, TRANSACTION_TOPIC, TRANSACTION_RATE = "orders", "payments", 10
+SECOND = 1_000_000_000
+# Seconds after which a stall counts as endless. Stock Kafka may need 45 s to shrink an ISR.
+LIMIT_S = 75.0
+# A stall counts as over once the client has made progress for this long after it.
+_SETTLED_S = 3.0
 # Kafka's defaults, where the load client has others.
 _LINGER_MS, _CLIENT = 5, {"max.block.ms": "60000", "buffer.memory": str(32 << 20)}
 _WARM_UP_S, _WARM_UP_TRANSACTIONS = 6.0, 40
@@ -94,10 +98,16 @@ def stalls(
 
 def distant_spec(distribution: str, settings: Mapping[str, str] | None = None, build: str | None = None) -> ClusterSpec:
     """Three racks, each with a broker and a controller, whose kernel sizes the socket buffers."""
-    near = spec(FAULTS["controller-killed"], distribution)
+    near = failover_spec(distribution, "a:1,b:1,c:1", controllers=3)
     broker = near.broker | KERNEL_BUFFERS
     changes = {"name": "failover-stalls", "links": {"default": RTT}, "broker": broker, "settings": dict(settings or {})}
     return parse(near.model_dump() | changes | {"distribution": build or distribution})
+
+
+def longest_gap(times: Sequence[int], fault_ns: int, now_ns: int) -> float | None:
+    """The longest gap between ascending times that ends after the fault, in seconds. None until it is over."""
+    length, end = max((b - a, b) for a, b in pairwise([*times, now_ns]) if b > fault_ns)
+    return round(length / SECOND, 3) if now_ns - end >= _SETTLED_S * SECOND else None
 
 
 def longest_latency(acks: pa.Table, fault_ns: int) -> float:
@@ -172,7 +182,7 @@ class _Trial:
         with self._start(produce) as client:
 
             def commits() -> list[int]:
-                return event_times(client, outcome="COMMITTED")
+                return [line["t_ns"] for line in list(client.lines) if line.get("outcome") == "COMMITTED"]
 
             wait_for("transactions to warm up", lambda: len(commits()) >= _WARM_UP_TRANSACTIONS, _SET_UP_S, every=0.5)
             self._cluster.wait_in_sync(_SET_UP_S)

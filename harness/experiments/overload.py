@@ -11,6 +11,7 @@ Needs network namespaces.
 from __future__ import annotations
 
 import argparse
+import json
 import os
 import random
 import signal
@@ -26,7 +27,6 @@ from dataclasses import asdict, dataclass
 from functools import partial
 from itertools import combinations
 from pathlib import Path
-from typing import Any
 
 from harness.admin.topics import Topics
 from harness.benchmark.cpu_usage import CpuTicks
@@ -34,10 +34,12 @@ from harness.benchmark.load_clients import resident_of
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.node import KafkaNode
 from harness.common import markdown
+from harness.common.atomic_files import write_aside
+from harness.common.errors import RackspanError
+from harness.common.own_files import require_own
 from harness.common.process_tree import end_on_signals, end_with_parent
 from harness.common.wait import pause
-from harness.experiments.failover_faults import FAULTS, OURS, spec
-from harness.experiments.printed_table import print_table
+from harness.experiments.failover_spec import OURS, failover_spec
 from harness.load.command import Produce
 from harness.load.records import read_acks
 from harness.recording.metrics import scrape, total
@@ -91,7 +93,7 @@ class Outcome:
 def run(seconds: int, busy_processes: int, seed: int, controllers: int = 1) -> Outcome:
     """Starts a cluster and overloads it for that long. Raises RackspanError."""
     changes = {"name": "overload", "metrics": True, "controllers": controllers}
-    measured = spec(FAULTS["follower-paused"], OURS).model_copy(update=changes)
+    measured = failover_spec(OURS, "q:0,a:1,b:1,c:1", controllers=1).model_copy(update=changes)
     with (
         KafkaCluster.running(measured) as cluster,
         tempfile.TemporaryDirectory(prefix="rackspan-overload-") as folder,
@@ -184,12 +186,17 @@ def main(arguments: Sequence[str] | None = None) -> int:
     options = parser.parse_args(arguments)
     if options.seconds < 1 or options.busy_processes < 0:
         parser.error("--seconds must be at least 1, and --busy-processes at least 0")
-
-    def measured() -> tuple[dict[str, Any], str]:
+    try:
+        if options.json:  # It may be empty, or JSON with the indentation that is written below.
+            require_own(options.json.parent, {options.json.name: r'\A(\Z|\{\n ")'}, "--json")
         outcome = run(options.seconds, options.busy_processes, options.seed, options.controllers)
-        return asdict(outcome), outcome.table()
-
-    return print_table(measured, options.json)
+    except RackspanError as e:
+        print(e, file=sys.stderr)
+        return int(e.code)
+    if options.json:
+        write_aside(options.json, json.dumps(asdict(outcome), indent=1) + "\n")
+    print(outcome.table())
+    return 0
 
 
 if __name__ == "__main__":

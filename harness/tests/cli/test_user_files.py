@@ -11,7 +11,7 @@ import pytest
 from harness.cluster import cluster_folders, lifecycle
 from harness.common.errors import Exit, RackspanError
 from harness.common.paths import locked, project_root
-from harness.experiments import failover, idle_cpu
+from harness.experiments import overload
 from harness.spec.cluster_spec import parse
 from harness.spec.cluster_state import State
 from harness.tests.support.commands import rackspan
@@ -54,9 +54,7 @@ def test_a_command_keeps_a_file_that_is_in_its_way(
 
 def test_experiments_and_locks_keep_it_too(tmp_path: Path) -> None:
     file = own(tmp_path / "report.md")
-    assert idle_cpu.main(["--json", str(file)]) == Exit.USAGE
-    with pytest.raises(RackspanError, match="overwritten"):
-        failover.run([], 1, 1, tmp_path)
+    assert overload.main(["--json", str(file)]) == Exit.USAGE
     with pytest.raises(RackspanError, match="overwritten"), locked(file, busy="busy"):
         pass
     assert file.read_text() == TEXT

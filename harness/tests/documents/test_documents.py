@@ -81,14 +81,7 @@ ONE_CONTROLLER = {"bin/kafka-racks.sh roll --dry-run --bootstrap-server HOST:909
 # The pages show the experiments at the length of their figures. These options, which override those of the page,
 # check that each command works without repeating the measurement.
 SHORTENED = {
-    ".venv/bin/python -m harness.experiments.cold_start --rounds 10": "--rounds 1",
-    ".venv/bin/python -m harness.experiments.large_cluster --rounds 5": "--rounds 1 --partitions 200",
-    ".venv/bin/python -m harness.experiments.crash_recovery --rounds 1": "--partitions 30",
-    ".venv/bin/python -m harness.experiments.failover --trials 6": "--trials 1 --faults other-clients",
     ".venv/bin/python -m harness.experiments.overload --controllers 3": "--seconds 5",
-    ".venv/bin/python -m harness.experiments.member_hang --trials 12": "--trials 1",
-    ".venv/bin/python -m harness.experiments.slow_rack": "--seconds 5 --partitions 30",
-    ".venv/bin/python -m harness.experiments.idle_cpu": "--rounds 1 --seconds 1 --warmup 1 --partitions 4",
 }
 
 # Commands of more than 20 s, and those that read their results: only `rackspan test --full` runs them.

@@ -8,9 +8,8 @@ import pyarrow as pa
 import pytest
 
 from harness.common.errors import RackspanError
-from harness.experiments.failover_faults import OURS
-from harness.experiments.failover_stalls import longest_latency, require_kept, stalls
-from harness.experiments.failover_trial import SECOND
+from harness.experiments.failover_spec import OURS, STOCK
+from harness.experiments.failover_stalls import SECOND, distant_spec, longest_gap, longest_latency, require_kept, stalls
 
 
 def acks(*records: tuple[int, int, str]) -> pa.Table:
@@ -20,6 +19,19 @@ def acks(*records: tuple[int, int, str]) -> pa.Table:
             for seq, (due, done, result) in enumerate(records)
         ]
     )
+
+
+def test_a_gap_counts_if_it_ends_after_the_fault_and_is_over() -> None:
+    times = [s * SECOND for s in (0, 20, 21, 26, 27, 28, 29)]
+    assert longest_gap(times, 22 * SECOND, 29 * SECOND) == 5.0
+    assert longest_gap(times[:5], 22 * SECOND, 27 * SECOND) is None, "it ended only a second ago"
+    assert longest_gap(times, 22 * SECOND, 40 * SECOND) is None, "a longer stall has begun"
+
+
+def test_clusters_have_default_timeouts_and_no_tcp_cap() -> None:
+    for cluster in map(distant_spec, (OURS, STOCK)):
+        assert (cluster.profile, cluster.fast_reconnect) == ("kafka-defaults", False)
+        assert ("min.insync.racks" in cluster.broker) == (cluster.distribution == OURS)
 
 
 def test_only_records_that_were_pending_after_the_fault_count() -> None:

@@ -1,4 +1,4 @@
-"""Electable sets in the bytes of metadata records; the tests of member_hang read those of real controllers."""
+"""Electable sets in the bytes of metadata records."""
 
 from __future__ import annotations
 
