@@ -7,11 +7,11 @@ from collections.abc import Mapping
 from pathlib import Path
 from signal import SIGKILL
 
+from harness.backends.host import Capability, Host, Process
+from harness.backends.network.link_controller import Links
 from harness.common.errors import environment_error
 from harness.common.wait import Pending, wait_for
 from harness.distribution.locate import Distribution
-from harness.hosts.host import Capability, Host, Process
-from harness.network.link_controller import Links
 from harness.spec.topology import Node, Plan
 
 

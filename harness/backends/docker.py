@@ -14,17 +14,17 @@ from pathlib import Path
 from typing import Any
 
 from harness.backends.base import Backend
+from harness.backends.host import Capability, Host, Output, Process, last_lines
 from harness.backends.local import MARKER, LocalHost
+from harness.backends.network import blackhole_routes
+from harness.backends.network.link_controller import Links
+from harness.backends.network.namespaces import leave_network
 from harness.backends.remote import RemoteHost
 from harness.common.atomic_files import write_aside
 from harness.common.errors import RackspanError, environment_error
 from harness.common.progress import Progress
 from harness.distribution import container_image
 from harness.distribution.locate import Distribution, find
-from harness.hosts.host import Capability, Host, Output, Process, last_lines
-from harness.network import blackhole_routes
-from harness.network.link_controller import Links
-from harness.network.namespaces import leave_network
 from harness.spec.links import LinkState
 from harness.spec.node_names import rack_label
 from harness.spec.topology import Node, Plan

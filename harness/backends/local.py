@@ -10,11 +10,11 @@ import subprocess
 from pathlib import Path
 
 from harness.backends.base import Backend
+from harness.backends.host import Capability, Host, Output, Process, ProcessState, did_not_end, state_from_stat
+from harness.backends.network.namespaces import reach_loopback
 from harness.common.atomic_files import write_aside
 from harness.common.errors import RackspanError
 from harness.common.wait import WaitTimeout, wait_for
-from harness.hosts.host import Capability, Host, Output, Process, ProcessState, did_not_end, state_from_stat
-from harness.network.namespaces import reach_loopback
 from harness.spec.topology import Node
 
 MARKER = "RACKSPAN_CLUSTER_HOME"  # environment variable of every process of a cluster: the cluster's folder

@@ -16,14 +16,14 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from harness.backends.base import Backend
+from harness.backends.host import Capability, Host, Output, Process, ProcessState, last_lines, state_from_stat
 from harness.backends.local import LocalBackend, LocalHost, processes_with
+from harness.backends.network import namespaces
+from harness.backends.network.link_controller import Links
+from harness.backends.network.link_files import DAEMON, DAEMON_LOG, wait_applied
 from harness.common.errors import RackspanError, environment_error
 from harness.common.paths import project_root
 from harness.common.wait import Pending, wait_for
-from harness.hosts.host import Capability, Host, Output, Process, ProcessState, last_lines, state_from_stat
-from harness.network import namespaces
-from harness.network.link_controller import Links
-from harness.network.link_files import DAEMON, DAEMON_LOG, wait_applied
 from harness.spec.links import LinkState
 from harness.spec.topology import Node, Plan
 
@@ -166,7 +166,14 @@ class NetnsBackend(Backend):
             unshare = ["unshare", "--pid", "--fork", "--kill-child", "--"]
             with log.open("wb") as out:
                 child = subprocess.Popen(
-                    [*unshare, sys.executable, "-m", "harness.network.delay_daemon", str(self.folder), str(reader)],
+                    [
+                        *unshare,
+                        sys.executable,
+                        "-m",
+                        "harness.backends.network.delay_daemon",
+                        str(self.folder),
+                        str(reader),
+                    ],
                     cwd=project_root(),
                     env={**os.environ, OWNER: str(self.folder)},
                     stdin=subprocess.DEVNULL,

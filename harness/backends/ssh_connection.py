@@ -10,9 +10,9 @@ import tempfile
 from contextlib import suppress
 from pathlib import Path
 
+from harness.backends.host import last_lines
 from harness.common.errors import RackspanError, environment_error
 from harness.common.wait import WaitTimeout, wait_for
-from harness.hosts.host import last_lines
 from harness.spec.inventory import Machine
 
 LINGER = 120  # seconds that an unused connection is kept

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from harness.benchmark.cpu_usage import CpuTicks
+from harness.common.cpu_usage import CpuTicks
 from harness.common.wait import pause
 
 

@@ -16,8 +16,8 @@ from harness.benchmark import openmessaging, workload
 from harness.benchmark.workload import Workload
 from harness.common.errors import RackspanError, usage_error
 from harness.common.validation import Strict, unknown, validated
+from harness.input_files.located import overlaid, place_of
 from harness.spec.cluster_spec import Name
-from yaml_input.located import overlaid, place_of
 
 Section = Literal["no-delay", "ordinary", "curves", "transactions", "failover", "price", "relay", "headline"]
 

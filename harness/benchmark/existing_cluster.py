@@ -17,7 +17,6 @@ from typing import Any
 from harness.benchmark.changed_settings import of_producers
 from harness.benchmark.existing_workload import ExistingWorkload
 from harness.benchmark.leader_moves import LeaderMoves
-from harness.benchmark.load_clients import LoadClients, load_clients, priority
 from harness.benchmark.mode_run import ModeClients, client_jvm, consumed_by_groups, producers
 from harness.benchmark.modes import QUORUM, Mode
 from harness.benchmark.run import create_run, measure
@@ -27,6 +26,7 @@ from harness.common.progress import Progress
 from harness.distribution.locate import Distribution, find
 from harness.load.client import LoadClient
 from harness.load.command import Produce
+from harness.load.load_clients import LoadClients, load_clients, priority
 from harness.load.own_topics import OwnTopics
 from harness.spec.rackspan_level import FEATURE
 

@@ -9,10 +9,10 @@ from pydantic import Field, ValidationInfo, field_validator, model_validator
 
 from harness.benchmark.modes import Mode
 from harness.benchmark.workload import TopicPlan, Workload
+from harness.input_files.errors import InvalidValue
+from harness.input_files.values import BOOLEANS
 from harness.spec import kafka_settings
 from harness.spec.cluster_spec import ClusterSpec
-from yaml_input.errors import InvalidValue
-from yaml_input.values import BOOLEANS
 
 _Path = tuple[str | int, ...]
 _NO_FAULT = "no fault is injected into an existing cluster"

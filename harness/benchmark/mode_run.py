@@ -14,7 +14,6 @@ from confluent_kafka import KafkaException
 from harness.admin.topics import Topics
 from harness.benchmark.changed_settings import buffer_kib
 from harness.benchmark.forecast import schedule_seconds
-from harness.benchmark.load_clients import LoadClients, priority
 from harness.benchmark.traffic import Traffic
 from harness.benchmark.tuner import Tuner
 from harness.benchmark.workload import Mode, Workload
@@ -24,6 +23,7 @@ from harness.common.jvm_flags import QUICK
 from harness.load.client import LoadClient, wait_consumed
 from harness.load.client import wait_answered as wait_answered
 from harness.load.command import Produce
+from harness.load.load_clients import LoadClients, priority
 from harness.recording import electable_sets
 
 _JVM = {"quick": QUICK, "full": ("-XX:+UseSerialGC",)}

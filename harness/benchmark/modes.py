@@ -9,9 +9,9 @@ from pydantic import AfterValidator, Field
 from harness.common.errors import RackspanError
 from harness.common.validation import Strict, unknown
 from harness.distribution.locate import KINDS, find
+from harness.input_files.errors import InvalidValue
 from harness.spec.cluster_spec import DistributionName, NodeSettings
 from harness.spec.kafka_settings import ProducerSettings, TopicSettings, reject_on_stock
-from yaml_input.errors import InvalidValue
 
 Role = Literal["candidate", "baseline", "control", "least", "stock", "stock-control", "unaffected", "other"]
 ClusterKey = tuple[str, int | None, tuple[tuple[str, str], ...]]  # distribution, level, broker settings

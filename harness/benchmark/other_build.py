@@ -12,7 +12,7 @@ from harness.benchmark.modes import Mode
 from harness.benchmark.workload import Workload
 from harness.common.errors import usage_error
 from harness.distribution.locate import KINDS, find
-from yaml_input.errors import InvalidValue
+from harness.input_files.errors import InvalidValue
 
 RACKSPAN = "rackspan"
 

@@ -15,8 +15,6 @@ from typing import Any
 
 from harness.admin.topics import MIN_RACKS, Topics
 from harness.benchmark.changed_settings import of_cluster, of_producers
-from harness.benchmark.cpu_usage import CpuTicks
-from harness.benchmark.load_clients import LoadClients, load_clients
 from harness.benchmark.stock_twin import (
     PRODUCER,
     SHORT_PRODUCER,
@@ -29,11 +27,13 @@ from harness.benchmark.stock_twin import (
     stock_twin,
 )
 from harness.cluster.kafka_cluster import KafkaCluster
+from harness.common.cpu_usage import CpuTicks
 from harness.common.progress import Progress
 from harness.common.wait import Pending, pause, wait_for
 from harness.faults.process import heal, reported
 from harness.load.client import LoadClient
 from harness.load.command import Produce
+from harness.load.load_clients import LoadClients, load_clients
 from harness.load.resident import ResidentClient
 from harness.recording import predicted_losses
 from harness.recording.metrics import Sampler

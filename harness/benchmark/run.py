@@ -12,10 +12,8 @@ from typing import Any
 from harness.admin.reassignment import lead
 from harness.benchmark import changed_settings
 from harness.benchmark.calm import wait_until_calm
-from harness.benchmark.cpu_usage import CpuTicks
 from harness.benchmark.earlier_runs import earlier_runs
 from harness.benchmark.leader_moves import LeaderMoves
-from harness.benchmark.load_clients import load_clients, priority
 from harness.benchmark.mode_run import ModeClients, ModeRun, consumed_by_groups, current_leaders, start_mode
 from harness.benchmark.modes import ClusterKey, Mode
 from harness.benchmark.plan import fault_first, planned, take_turns, warmups
@@ -24,12 +22,14 @@ from harness.benchmark.tuner import Tuner
 from harness.benchmark.validity import late, reasons, saturated, too_late
 from harness.benchmark.workload import BlockFault, Limits, Ramp, Workload
 from harness.cluster.kafka_cluster import KafkaCluster
+from harness.common.cpu_usage import CpuTicks
 from harness.common.progress import Progress
 from harness.common.wait import pause
 from harness.distribution.known_settings import known_settings
 from harness.distribution.locate import find
 from harness.faults.process import nodes_down
 from harness.load.client import acked_per_second
+from harness.load.load_clients import load_clients, priority
 from harness.recording import awaited_sets, electable_sets, follower_fetches
 from harness.run_folder.run_folder import RunFolder
 from harness.spec import kafka_settings

@@ -11,8 +11,8 @@ from pydantic import BeforeValidator, Field, TypeAdapter, ValidationError
 
 from harness.benchmark.modes import LoadSettings
 from harness.common.validation import Strict
-from yaml_input.errors import InvalidValue
-from yaml_input.values import Seconds
+from harness.input_files.errors import InvalidValue
+from harness.input_files.values import Seconds
 
 Settings = Mapping[str, str]
 # Alternatives of which at most one applies.

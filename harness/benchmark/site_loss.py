@@ -15,7 +15,6 @@ from typing import Any
 from harness.admin.reassignment import elect_uncleanly
 from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
 from harness.benchmark.changed_settings import of_cluster, of_producers
-from harness.benchmark.load_clients import LoadClients, load_clients
 from harness.benchmark.stock_twin import EVENT, Pair, Side, in_each
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.progress import Progress
@@ -23,6 +22,7 @@ from harness.common.wait import Pending, pause, wait_for
 from harness.faults.new_disk import replace_disk
 from harness.load.client import LoadClient
 from harness.load.command import Produce
+from harness.load.load_clients import LoadClients, load_clients
 from harness.recording.metadata_timeline import read_timeline
 from harness.recording.replica_logs import read_replicas
 from harness.run_folder.run_folder import RunFolder

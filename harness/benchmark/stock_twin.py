@@ -8,12 +8,12 @@ from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 
 from harness.admin.topics import Topics
-from harness.benchmark.load_clients import LoadClients, load_clients, resident_of
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import usage_error
 from harness.common.progress import Progress
 from harness.load.client import LoadClient
 from harness.load.command import Produce
+from harness.load.load_clients import LoadClients, load_clients, resident_of
 from harness.load.resident import ResidentClient
 from harness.run_folder.run_folder import RunFolder
 from harness.spec.cluster_spec import ClusterSpec

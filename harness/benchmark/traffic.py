@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from harness.backends.network.rack_bytes import bytes_into
 from harness.cluster.kafka_cluster import KafkaCluster
-from harness.network.rack_bytes import bytes_into
 
 
 @dataclass(frozen=True)

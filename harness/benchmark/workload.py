@@ -9,7 +9,8 @@ from typing import Literal
 
 from pydantic import Field, ValidationInfo, field_validator, model_validator
 
-from harness.backends import BACKENDS
+from harness.backends.host import Capability
+from harness.backends.registry import BACKENDS
 from harness.benchmark.load_plan import Consumers
 from harness.benchmark.load_plan import Load as Load
 from harness.benchmark.modes import Background as Background
@@ -26,15 +27,14 @@ from harness.benchmark.workload_sections import TopicPlan as TopicPlan
 from harness.common.errors import environment_error, usage_error
 from harness.common.paths import project_root
 from harness.common.validation import Strict, read_yaml, unknown, validated
-from harness.hosts.host import Capability
+from harness.input_files.errors import InvalidValue
+from harness.input_files.located import overlaid
 from harness.load.command import topic_names
 from harness.spec.cluster_spec import ClusterSpec, Name
 from harness.spec.kafka_settings import reject_on_stock
 from harness.spec.links import LinkState, resolve
 from harness.spec.replica_assignment import assignment
 from harness.spec.topology import Node, plan
-from yaml_input.errors import InvalidValue
-from yaml_input.located import overlaid
 
 SHIPPED = project_root() / "campaigns"
 

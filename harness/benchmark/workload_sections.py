@@ -9,8 +9,8 @@ from pydantic import Field, field_validator
 
 from harness.benchmark.scale import MOST_PARTITIONS, MOST_PRODUCERS
 from harness.common.validation import Strict
+from harness.input_files.values import Milliseconds, Seconds, Share
 from harness.spec.kafka_settings import TopicSettings
-from yaml_input.values import Milliseconds, Seconds, Share
 
 
 class TopicPlan(Strict):

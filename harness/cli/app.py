@@ -13,6 +13,7 @@ from typing import Annotated, NoReturn
 
 import typer
 
+from harness.backends.network import namespaces
 from harness.cli import (
     bench,
     build,
@@ -45,7 +46,6 @@ from harness.common.errors import Exit, RackspanError, environment_error
 from harness.common.installation import fitted
 from harness.common.paths import state_home
 from harness.distribution.jdk import use_jdk
-from harness.network import namespaces
 
 EXIT_CODES = """Exit codes: 0 success; 1 failed; 2 usage error; 3 timed out, or the result is unknown;
 4 a prerequisite is missing on this machine; 5 internal error in rackspan; 130 interrupted."""

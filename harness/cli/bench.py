@@ -11,13 +11,14 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from harness.backends import BACKENDS
+from harness.backends.registry import BACKENDS
 from harness.benchmark import campaign as campaigns
 from harness.benchmark import forecast, other_build
 from harness.benchmark import workload as workloads
 from harness.benchmark.campaign import AnyPart, Campaign, Outage, Scorecard
 from harness.benchmark.existing_workload import ExistingWorkload
 from harness.benchmark.scale_down import described, scaled_down, size_warning
+from harness.benchmark.scorecard.forecast import expected_seconds
 from harness.benchmark.workload import Workload
 from harness.cli import report
 from harness.cli.measured import require_measured
@@ -30,7 +31,6 @@ from harness.common.paths import output_root
 from harness.distribution.build import gradle
 from harness.distribution.locate import find
 from harness.load.command import load_jar
-from harness.scorecard.forecast import expected_seconds
 from harness.spec.cluster_spec import parse
 
 if TYPE_CHECKING:
@@ -251,8 +251,8 @@ def _run(
     from harness.benchmark.existing_cluster import run_existing
     from harness.benchmark.outage import Stretches, run_outage
     from harness.benchmark.run import run_bench  # here: every command would wait for this import
+    from harness.benchmark.scorecard.run import run_scorecard
     from harness.benchmark.stock_twin import running_pair
-    from harness.scorecard.run import run_scorecard
 
     if isinstance(part, Scorecard):
         return run_scorecard(report.runs_folder(), part, seed, campaign, progress)

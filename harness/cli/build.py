@@ -81,8 +81,8 @@ def build(
 
 def _test_patches(name: str, progress: ConsoleProgress) -> None:
     """Runs the tests in the patches of a custom build. Raises RackspanError if one fails or does not compile."""
-    from harness.upstream_tests.edits import has_tests  # here, as every command would wait for these imports
-    from harness.upstream_tests.patch_tests import run_patch_tests
+    from harness.judge.kafka_tests.edits import has_tests  # here, as every command would wait for these imports
+    from harness.judge.kafka_tests.patch_tests import run_patch_tests
 
     custom = find(name)
     if not has_tests(custom.custom_patches):

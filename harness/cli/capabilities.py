@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from importlib import metadata
 from pathlib import Path
 
+from harness.backends.network.netns_support import attempt
 from harness.common.errors import RackspanError
 from harness.common.installation import fitted
 from harness.common.paths import output_root, project_root, state_home
@@ -19,7 +20,6 @@ from harness.distribution import jdk
 from harness.distribution.build import gradle_command
 from harness.distribution.gradle_jvm import gradle_version
 from harness.distribution.locate import KINDS, find
-from harness.network.netns_support import attempt
 
 DEFAULT_CLUSTER_MB = 2300  # resident memory of 6 brokers and 3 controllers with default heaps, and some room
 DEFAULT_CLUSTER = f"the default cluster ({DEFAULT_CLUSTER_MB} MB)"

@@ -54,10 +54,10 @@ def run_differential(
 ) -> None:
     """Runs the campaign, and exits with its code."""
     # here: every command would wait for these imports
-    from harness.differential.campaign import build_of, run_campaign, settings_of, spec_of
-    from harness.differential.draws import draw_of
-    from harness.differential.results import SIGNATURES, Control
     from harness.soak.checker_process import LOG_SIGNATURE
+    from harness.soak.differential.campaign import build_of, run_campaign, settings_of, spec_of
+    from harness.soak.differential.draws import draw_of
+    from harness.soak.differential.results import SIGNATURES, Control
 
     require_own(place, SIGNATURES | LOG_SIGNATURE)
     report.check_folder(place, "check")

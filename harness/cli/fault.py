@@ -7,6 +7,8 @@ from typing import Annotated, Any, TypeVar
 
 import typer
 
+from harness.backends.network.link_controller import Links
+from harness.backends.network.link_measurement import LinkMeasurement
 from harness.cli import disk_faults, help_format
 from harness.cli.options import ClusterOption, FormatOption, TargetsArgument, chosen
 from harness.cli.output import Format, data, err, out, table
@@ -20,8 +22,6 @@ from harness.faults.partitions import moved_leaders, moved_replicas
 from harness.faults.power import lose_unflushed
 from harness.faults.rolling import rolling_restart
 from harness.faults.settings import changed_setting
-from harness.network.link_controller import Links
-from harness.network.link_measurement import LinkMeasurement
 from harness.recording.log_files import Tail
 
 _Verb = TypeVar("_Verb", bound=Callable[..., Any])

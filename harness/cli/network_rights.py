@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from harness.backends.netns import NetnsBackend
+from harness.backends.network import namespaces
+from harness.backends.network.netns_support import attempt
 from harness.common.paths import clusters_folder
-from harness.network import namespaces
-from harness.network.netns_support import attempt
 
 
 def acquire_network_rights() -> None:

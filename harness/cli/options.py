@@ -8,12 +8,12 @@ from typing import Annotated
 
 import typer
 
+from harness.backends.network import namespaces
 from harness.cli.output import ConsoleProgress, Format
 from harness.cluster import cluster_folders
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.targets import CONTROLLER, LEADER
 from harness.common.errors import RackspanError, usage_error
-from harness.network import namespaces
 
 
 def complete_name(incomplete: str) -> list[str]:

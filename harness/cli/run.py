@@ -11,6 +11,8 @@ from typing import Annotated, Literal
 
 import typer
 
+from harness.backends.network.link_measurement import DelaysNotHeld
+from harness.backends.network.netns_support import attempt
 from harness.benchmark import workload
 from harness.benchmark.search import Search
 from harness.benchmark.workload import Workload
@@ -25,8 +27,6 @@ from harness.common.errors import Exit
 from harness.common.paths import output_root
 from harness.common.progress import Progress
 from harness.distribution.build import build
-from harness.network.link_measurement import DelaysNotHeld
-from harness.network.netns_support import attempt
 from harness.spec.cluster_spec import parse
 from harness.test_runner import test_stages
 from harness.test_runner.stage_list import plan_stages

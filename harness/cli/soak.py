@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Annotated, get_args
 
 import typer
 
-from harness.backends import BACKENDS
+from harness.backends.registry import BACKENDS
 from harness.cli import differential, report
 from harness.cli.network_rights import acquire_network_rights
 from harness.cli.options import given_options

@@ -13,11 +13,11 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from harness.backends.network.namespaces import was_restarted
 from harness.common.errors import RackspanError, environment_error
 from harness.common.installation import is_installed
 from harness.common.progress import Progress
 from harness.distribution.jdk import use_jdk
-from harness.network.namespaces import was_restarted
 
 _SYSTEMD = Path("/run/systemd/system")
 _POLICY = Path("/usr/sbin/policy-rc.d")  # asked by Debian's packages before they start a service

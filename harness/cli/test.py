@@ -36,6 +36,7 @@ from harness.distribution.build import archive_spark_classes, build, fetch_objec
 from harness.ducktape_support.options import Options
 from harness.ducktape_support.session import failures, left_out, read_report
 from harness.ducktape_support.suites import CLIENT_TESTS, chosen_tests, include
+from harness.load.third_party_clients.prepare import prepare
 from harness.test_runner import stage_list, stage_selection, test_stages, test_times
 from harness.test_runner.changed_files import changed_files
 from harness.test_runner.named_tests import Request
@@ -49,7 +50,6 @@ from harness.test_runner.stage_list import (
     SYSTEM_TESTS,
     ListedStage,
 )
-from harness.third_party_clients.prepare import prepare
 
 
 def test(

@@ -7,7 +7,7 @@ from typing import Annotated
 
 import typer
 
-from harness.backends import BACKENDS
+from harness.backends.registry import BACKENDS
 from harness.cli.output import ConsoleProgress, err, out, table
 from harness.cli.status import show
 from harness.cli.system_packages import JAVA, NETWORKS, install
@@ -20,10 +20,10 @@ from harness.common.validation import read_yaml
 from harness.distribution.known_settings import cluster_defaults, known_settings
 from harness.distribution.locate import find
 from harness.faults.settings import put
+from harness.input_files.located import overlaid
 from harness.spec import cluster_spec as specs
 from harness.spec import inventory
 from harness.spec.topology import plan
-from yaml_input.located import overlaid
 
 _DEFAULTS = specs.parse({})
 _RACKS = ",".join(f"{rack}:{brokers}" for rack, brokers in _DEFAULTS.racks.items())

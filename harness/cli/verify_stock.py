@@ -17,14 +17,14 @@ from harness.common.own_files import require_own
 from harness.common.paths import locked, project_root
 from harness.distribution.build import build
 from harness.distribution.locate import find
+from harness.judge.kafka_tests.classes import JarClasses, Selection, artifacts, matching, selection
+from harness.judge.kafka_tests.custom_comparison import plan_comparison
+from harness.judge.kafka_tests.pipelining import PIPELINING_LEVEL, pipelining_jar
+from harness.judge.kafka_tests.start_level import start_level_jar
+from harness.judge.kafka_tests.tables import COLUMNS, SIGNATURES, Row, Table
+from harness.judge.kafka_tests.variants import Variant
+from harness.judge.kafka_tests.verify import batches, verify
 from harness.spec.rackspan_level import formatted_level
-from harness.upstream_tests.classes import JarClasses, Selection, artifacts, matching, selection
-from harness.upstream_tests.custom_comparison import plan_comparison
-from harness.upstream_tests.pipelining import PIPELINING_LEVEL, pipelining_jar
-from harness.upstream_tests.start_level import start_level_jar
-from harness.upstream_tests.tables import COLUMNS, SIGNATURES, Row, Table
-from harness.upstream_tests.variants import Variant
-from harness.upstream_tests.verify import batches, verify
 
 # Roles of locked artifacts beside the distribution's own jars.
 _ROLES = ("test", "junit", "kerberos")

@@ -16,6 +16,7 @@ import subprocess
 from pathlib import Path
 
 from harness.backends.base import end_processes
+from harness.backends.host import ProcessState, last_lines
 from harness.backends.local import MARKER, LocalBackend, LocalHost
 from harness.cluster import log4j
 from harness.cluster.cluster_view import view
@@ -27,7 +28,6 @@ from harness.common.paths import claim_block, locked, locked_wait, project_root,
 from harness.common.progress import Progress, Update
 from harness.common.wait import wait_for
 from harness.distribution.locate import Distribution
-from harness.hosts.host import ProcessState, last_lines
 from harness.spec.topology import BROKER_PORT, CONTROLLER_PORT
 
 

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from harness.backends.base import Backend
+from harness.backends.network.link_controller import Links
 from harness.cluster import lifecycle, node_operations, waits
 from harness.cluster.cluster_folders import alone, running_alone
 from harness.cluster.cluster_view import View
@@ -17,7 +18,6 @@ from harness.cluster.status import ClusterStatus
 from harness.cluster.waits import READY_SECONDS
 from harness.common.progress import Progress
 from harness.distribution.locate import Distribution
-from harness.network.link_controller import Links
 from harness.spec.cluster_spec import ClusterSpec
 from harness.spec.cluster_state import State
 from harness.spec.rackspan_level import formatted_level

@@ -7,9 +7,9 @@ import re
 from collections.abc import Collection, Iterator
 from pathlib import Path
 
-from harness.backends import BACKENDS
 from harness.backends.base import end_processes
 from harness.backends.local import LocalBackend
+from harness.backends.registry import BACKENDS
 from harness.cluster import cluster_folders, node_operations, security, storage
 from harness.cluster.cluster_folders import alone, names
 from harness.cluster.disk_image import images

@@ -8,9 +8,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import TypeVar
 
-from harness.backends import BACKENDS
 from harness.backends.base import Backend
+from harness.backends.host import ProcessState
 from harness.backends.local import MARKER
+from harness.backends.registry import BACKENDS
 from harness.cluster import class_archive, refusals
 from harness.cluster.cluster_view import View, settings, unenforced, view
 from harness.cluster.jvm_options import JvmOptions, agent_of
@@ -20,7 +21,6 @@ from harness.cluster.targets import fixed
 from harness.common.errors import RackspanError
 from harness.common.progress import Progress
 from harness.distribution.locate import Distribution, find
-from harness.hosts.host import ProcessState
 from harness.spec import cluster_state
 from harness.spec.cluster_spec import ClusterSpec
 from harness.spec.topology import Node, Plan, plan

@@ -7,13 +7,13 @@ import shlex
 from collections.abc import Callable, Mapping, Sequence
 from signal import SIGCONT, SIGKILL, SIGSTOP, SIGTERM, Signals
 
+from harness.backends.host import Host, Output, Process, ProcessState, exports
 from harness.cluster import log4j
 from harness.cluster.jvm_options import JvmOptions
 from harness.cluster.server_properties import server_properties, to_text
 from harness.common.errors import RackspanError
 from harness.common.wait import Pending, wait_for
 from harness.distribution.locate import Distribution
-from harness.hosts.host import Host, Output, Process, ProcessState, exports
 from harness.spec.topology import Node, Plan
 
 __all__ = ["FOREIGN", "METADATA", "NO_TOOL", "KafkaNode", "count_of", "last_error", "names_of", "wait_gone"]

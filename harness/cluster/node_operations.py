@@ -6,13 +6,13 @@ import signal
 from collections.abc import Sequence
 
 from harness.backends.base import Backend
+from harness.backends.host import Capability, ProcessState
 from harness.cluster.disk_image import DiskImage, images
 from harness.cluster.members import Members
 from harness.cluster.node import KafkaNode, count_of, names_of, wait_gone
 from harness.cluster.waits import wait_first_commit, wait_ready
 from harness.common.errors import usage_error
 from harness.distribution.locate import anchored, find
-from harness.hosts.host import Capability, ProcessState
 from harness.spec.cluster_spec import NodeOverride
 
 STOP_SECONDS = 40.0

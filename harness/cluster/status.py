@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
+from harness.backends.host import Process, ProcessState
 from harness.cluster.cluster_view import View
 from harness.cluster.refusals import RefusedTopic
 from harness.cluster.refusals import reasons as reasons_of
-from harness.hosts.host import Process, ProcessState
 from harness.spec.cluster_state import State, Wanted
 from harness.spec.topology import Node
 

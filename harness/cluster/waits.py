@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 
+from harness.backends.host import ProcessState
 from harness.cluster.members import Members, Targets
 from harness.cluster.node import KafkaNode, count_of, names_of
 from harness.cluster.readiness import NodeFailed, ready
 from harness.common.errors import RackspanError
 from harness.common.wait import Pending, WaitTimeout, wait_for
-from harness.hosts.host import ProcessState
 
 READY_SECONDS = 300.0
 _FIRST_COMMIT_SECONDS = 60.0

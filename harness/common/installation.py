@@ -16,7 +16,7 @@ from pathlib import Path
 
 from harness.common.errors import environment_error
 
-PACKAGES = ("harness", "spark_analysis", "system_tests", "yaml_input")
+PACKAGES = ("harness", "spark_analysis", "system_tests")
 _ROOT = Path(__file__).resolve().parents[2]
 # The files of the project that belong to no Python package. Only a wheel has this folder; see pyproject.toml.
 _DATA = _ROOT / "harness" / "_project"

@@ -1,4 +1,4 @@
-"""The YAML reader and validation of `yaml_input`, with the errors of the harness."""
+"""The YAML reader and validation of `input_files`, with the errors of the harness."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from typing import TypeVar
 from pydantic import BaseModel
 
 from harness.common.errors import usage_error
-from yaml_input import models, reader
-from yaml_input.errors import InputError
-from yaml_input.errors import unknown as unknown
-from yaml_input.models import Strict as Strict
-from yaml_input.models import problem as problem
+from harness.input_files import models, reader
+from harness.input_files.errors import InputError
+from harness.input_files.errors import unknown as unknown
+from harness.input_files.models import Strict as Strict
+from harness.input_files.models import problem as problem
 
 M = TypeVar("M", bound=BaseModel)
 

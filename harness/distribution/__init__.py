@@ -1,1 +1,1 @@
-"""Kafka distributions: built, found, put into an image."""
+"""Kafka distributions: built, found, put into an image, and rendered as Kubernetes manifests."""

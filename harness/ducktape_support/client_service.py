@@ -6,19 +6,19 @@ from typing import Any
 
 import pyarrow as pa
 
+from harness.backends.host import Host
 from harness.common.errors import Exit, RackspanError
 from harness.common.paths import project_root
 from harness.ducktape_support.load_service import Acks
 from harness.ducktape_support.steered_service import Row, SteeredService
-from harness.hosts.host import Host
 from harness.load.client import LoadClient
 from harness.load.process import LoadProcess
+from harness.load.third_party_clients.registry import Client
 from harness.run_folder.run_folder import RunFolder, arrow_schema
-from harness.third_party_clients.registry import Client
 
 
 class ClientProducer(SteeredService):
-    """One producing client program (harness/third_party_clients/README.md).
+    """One producing client program (harness/load/third_party_clients/README.md).
 
     Options that are None are left to the program.
     """

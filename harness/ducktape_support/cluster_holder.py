@@ -16,6 +16,7 @@ import threading
 from collections.abc import Iterator
 from pathlib import Path
 
+from harness.backends.host import Process
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.lifecycle import remove
 from harness.cluster.waits import READY_SECONDS
@@ -25,7 +26,6 @@ from harness.common.progress import Progress, Update
 from harness.ducktape_support.end_checks import ALLOWED, errors_since, shut_down
 from harness.ducktape_support.reuse import settings
 from harness.ducktape_support.shared_clusters import Failure, SharedCluster
-from harness.hosts.host import Process
 from harness.recording.log_errors import Allowed, summary
 from harness.spec.cluster_spec import ClusterSpec
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
+from harness.backends.host import Host
 from harness.distribution.locate import Distribution
 from harness.ducktape_support.session_load_client import start_client
 from harness.ducktape_support.steered_service import Row, SteeredService
-from harness.hosts.host import Host
 from harness.load.client import LoadClient
 from harness.load.command import Copy
 from harness.run_folder.run_folder import RunFolder

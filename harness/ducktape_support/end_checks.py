@@ -5,12 +5,12 @@ from __future__ import annotations
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 
+from harness.backends.host import ProcessState
 from harness.cluster.cluster_view import answers
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.node import KafkaNode
 from harness.common.errors import RackspanError
 from harness.common.wait import Pending, wait_for
-from harness.hosts.host import ProcessState
 from harness.recording.log_errors import Allowed, error_lines
 
 LOG_FILES = ("server.log", "controller.log", "state-change.log", "console.log")

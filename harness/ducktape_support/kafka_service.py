@@ -14,6 +14,7 @@ from typing import Any
 
 from ducktape.tests.test_context import TestContext
 
+from harness.backends.host import Output, Process, ProcessState, exports
 from harness.backends.local import LocalHost
 from harness.cluster.cluster_folders import names
 from harness.cluster.kafka_cluster import KafkaCluster
@@ -37,7 +38,6 @@ from harness.ducktape_support.end_checks import (
 from harness.ducktape_support.reuse import made_reusable
 from harness.ducktape_support.shared_clusters import SharedCluster, SharedClusters
 from harness.ducktape_support.slot_service import SlotService
-from harness.hosts.host import Output, Process, ProcessState, exports
 from harness.recording.log_errors import Allowed, summary
 from harness.recording.metrics import Sample, scrape, total
 from harness.spec import inventory

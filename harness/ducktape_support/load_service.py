@@ -9,10 +9,10 @@ from typing import Any
 
 import pyarrow as pa
 
+from harness.backends.host import Host
 from harness.distribution.locate import Distribution
 from harness.ducktape_support.session_load_client import start_client
 from harness.ducktape_support.steered_service import Row, SteeredService
-from harness.hosts.host import Host
 from harness.load.client import LoadClient
 from harness.load.command import Produce
 from harness.load.records import read_acks

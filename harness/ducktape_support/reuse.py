@@ -16,10 +16,10 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]  # it exports 
 )
 from pydantic import BaseModel
 
+from harness.backends.host import ProcessState
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError
 from harness.common.wait import Pending, wait_for
-from harness.hosts.host import ProcessState
 from harness.spec.cluster_spec import ClusterSpec
 
 __all__ = ["SECONDS", "Settings", "is_last", "last_of_its_cluster", "made_reusable", "settings"]

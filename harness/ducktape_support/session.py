@@ -21,7 +21,10 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from harness.backends import BACKENDS
+from harness.backends.host import Capability
+from harness.backends.network import namespaces
+from harness.backends.network.netns_support import attempt
+from harness.backends.registry import BACKENDS
 from harness.common.atomic_files import write_aside
 from harness.common.errors import Exit, RackspanError, usage_error
 from harness.common.paths import output_root, project_root, state_home
@@ -35,9 +38,6 @@ from harness.ducktape_support.session_load_client import session_load_client
 from harness.ducktape_support.shared_clusters import SharedCluster, session_clusters
 from harness.ducktape_support.stale_clusters import remove_abandoned
 from harness.ducktape_support.suites import absolute_symbol
-from harness.hosts.host import Capability
-from harness.network import namespaces
-from harness.network.netns_support import attempt
 
 NO_NETWORKS = "RACKSPAN_NO_NETWORKS"  # environment variable of ducktape: why tests that need networks are skipped
 CLUSTER = "harness.ducktape_support.rack_cluster.RackCluster"

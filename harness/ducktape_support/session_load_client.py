@@ -8,15 +8,15 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+from harness.backends.host import Host
+from harness.backends.network.namespaces import network
 from harness.common.jvm_flags import QUICK
 from harness.distribution.locate import Distribution, find
 from harness.ducktape_support.shared_clusters import PIPE
-from harness.hosts.host import Host
 from harness.load.client import LoadClient
 from harness.load.command import java_command, load_jar
 from harness.load.process import LoadProcess
 from harness.load.resident import ResidentClient
-from harness.network.namespaces import network
 
 FOLDER = "RACKSPAN_LOAD_CLIENT"  # environment of tests: where this session's resident load client is
 # Clients live for seconds: a fast start is worth more than fast code.

@@ -6,9 +6,9 @@ import traceback
 
 from ducktape.tests.runner_client import RunnerClient
 
+from harness.backends.network import link_measurement
 from harness.cluster import lifecycle
 from harness.ducktape_support.kafka_service import KafkaRacks
-from harness.network import link_measurement
 
 # Restarting a node is not among them: a node that does not return after a fault is a finding.
 _STEPS = {step.__code__ for step in (RunnerClient.setup_test, KafkaRacks.start, lifecycle.up, link_measurement.check)}

@@ -18,6 +18,7 @@ from pathlib import Path
 import psutil
 from pydantic import BaseModel
 
+from harness.backends.host import Process, ProcessState
 from harness.backends.local import LocalHost
 from harness.cluster.lifecycle import remove, with_absolute_paths
 from harness.common.atomic_files import write_aside
@@ -26,7 +27,6 @@ from harness.common.paths import locked_wait, project_root
 from harness.common.wait import wait_for
 from harness.ducktape_support.end_checks import Marks
 from harness.ducktape_support.reuse import Settings
-from harness.hosts.host import Process, ProcessState
 from harness.recording.log_errors import Allowed
 from harness.spec.cluster_spec import ClusterSpec
 

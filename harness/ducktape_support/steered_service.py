@@ -7,10 +7,10 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from harness.backends.host import Host
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.rack_cluster import CLIENT
 from harness.ducktape_support.slot_service import SlotService
-from harness.hosts.host import Host
 from harness.load.client import LoadClient
 from harness.run_folder.run_folder import RunFolder
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from harness.backends.host import ProcessState
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.members import Targets
 from harness.cluster.node import KafkaNode
@@ -17,7 +18,6 @@ from harness.common.errors import RackspanError
 from harness.common.wait import Pending, wait_for
 from harness.faults.base import Events, NoEvents, fault
 from harness.faults.process import heal, reported
-from harness.hosts.host import ProcessState
 
 __all__ = ["disk_full", "fill", "give_room", "wait_ended"]
 

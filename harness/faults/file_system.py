@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, contextmanager, suppress
 from pathlib import Path
 
+from harness.backends.host import ProcessState
 from harness.cluster.disk_image import BYTES, DiskImage, FileSystem, images, obstacle
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.members import Targets
@@ -17,7 +18,6 @@ from harness.common.errors import environment_error, usage_error
 from harness.common.wait import Pending, wait_for
 from harness.faults.base import Events, fault
 from harness.faults.process import heal, reported
-from harness.hosts.host import ProcessState
 
 __all__ = [
     "disk_failed",

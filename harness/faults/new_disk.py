@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from harness.backends.host import ProcessState
 from harness.cluster.disk_image import DiskImage
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.members import Targets
@@ -18,7 +19,6 @@ from harness.common.errors import RackspanError, usage_error
 from harness.common.wait import Pending, wait_for
 from harness.faults.base import Events, NoEvents, fault
 from harness.faults.process import heal, reported
-from harness.hosts.host import ProcessState
 
 __all__ = ["brokers_among", "disk_replaced", "replace_disk", "replaceable", "wait_voters_missed"]
 

@@ -12,6 +12,7 @@ from contextlib import AbstractContextManager, contextmanager
 from dataclasses import asdict
 from pathlib import Path
 
+from harness.backends.host import ProcessState
 from harness.cluster.disk_image import DiskImage
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.members import Targets
@@ -19,7 +20,6 @@ from harness.cluster.node import KafkaNode
 from harness.common.errors import RackspanError, usage_error
 from harness.faults.base import Events, NoEvents, fault
 from harness.faults.process import heal, reported
-from harness.hosts.host import ProcessState
 from harness.recording.log_files import Loss, Tail, loss, recovery_points
 
 __all__ = ["CLEAN", "DISK_STATE", "POINTS", "lose_unflushed", "power_cut", "rack_power_cut"]

@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, Literal
 
+from harness.backends.host import ProcessState
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.members import Targets
 from harness.cluster.node import KafkaNode
 from harness.cluster.targets import moves
 from harness.faults.base import Events, fault
-from harness.hosts.host import ProcessState
 
 __all__ = ["How", "heal", "nodes_down", "reported"]
 

@@ -9,9 +9,9 @@ from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.ducktape_support.session import TestOutcome, failures, run_suite
 from harness.judge.check import Build, Result, State
-from harness.upstream_tests.patch_tests import run_patch_tests
-from harness.upstream_tests.related_tests import run_related_tests
-from harness.upstream_tests.session import NO_TIME, SuiteResult
+from harness.judge.kafka_tests.patch_tests import run_patch_tests
+from harness.judge.kafka_tests.related_tests import run_related_tests
+from harness.judge.kafka_tests.session import NO_TIME, SuiteResult
 
 # These limits keep the whole run within 15 minutes. Classes that they leave out are named.
 _PATCH_TESTS_SECONDS, _KAFKA_TESTS_SECONDS = 100, 60

@@ -1,1 +1,1 @@
-"""Load clients: an open-loop Java producer and a reader, driven by command line and file."""
+"""Load clients: our open-loop Java producer and reader, and programs that use third-party libraries."""

@@ -11,10 +11,10 @@ from typing import Any
 
 import pyarrow as pa
 
+from harness.backends.host import exports
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.node import KafkaNode
 from harness.common.errors import RackspanError
-from harness.hosts.host import exports
 from harness.recording.degrades import DEGRADE, Degrades, record_ledger
 from harness.recording.log_files import METADATA
 from harness.recording.segment_files import longest_metadata_log, segment_names

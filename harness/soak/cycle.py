@@ -10,13 +10,13 @@ from typing import Any
 
 from harness.admin.cluster_defaults import default_of
 from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
-from harness.benchmark.load_clients import LoadClients, load_clients
+from harness.backends.host import ProcessState
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.progress import Progress
 from harness.common.wait import Pending, wait_for
-from harness.hosts.host import ProcessState
 from harness.load.client import LoadClient
 from harness.load.command import Produce
+from harness.load.load_clients import LoadClients, load_clients
 from harness.load.resident import ResidentClient
 from harness.recording.metadata_timeline import read_timeline
 from harness.recording.observer import Observer

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from itertools import cycle
 
+from harness.backends.host import ProcessState
 from harness.cluster.disk_image import FileSystem, images
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.node import KafkaNode
@@ -17,7 +18,6 @@ from harness.faults.file_system import disk_hung, disk_low, mount_disks
 from harness.faults.new_disk import replace_disk, wait_voters_missed
 from harness.faults.power import lose_unflushed, power_cut
 from harness.faults.process import heal, nodes_down
-from harness.hosts.host import ProcessState
 from harness.soak.place import FaultPlace
 from harness.soak.schedule import MOUNTED, QUORUM, RACK_WITH_CONTROLLER, ScheduledFault
 from harness.spec.cluster_spec import ClusterSpec

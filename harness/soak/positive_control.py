@@ -10,11 +10,11 @@ import contextlib
 import random
 from pathlib import Path
 
-from harness.benchmark.load_clients import resident_of
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.progress import Progress
 from harness.common.wait import pause
 from harness.faults.power import rack_power_cut
+from harness.load.load_clients import resident_of
 from harness.recording.log_files import Tail
 from harness.soak.cycle import run_cycle
 from harness.soak.inject import FaultPlace, paused_out

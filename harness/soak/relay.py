@@ -6,11 +6,11 @@ from collections import Counter
 from contextlib import suppress
 from typing import Any
 
+from harness.backends.host import Process, ProcessState
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.node import KafkaNode
 from harness.common.errors import RackspanError, usage_error
 from harness.common.wait import Pending, wait_for
-from harness.hosts.host import Process, ProcessState
 from harness.recording.metrics import scrape, total
 from harness.spec.cluster_spec import ClusterSpec
 

@@ -12,12 +12,12 @@ from typing import Any
 
 from harness.admin.cluster_defaults import set_default
 from harness.admin.topics import MIN_RACKS, Topics
-from harness.benchmark.load_clients import resident_of
 from harness.cluster.disk_image import FileSystem
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError, usage_error
 from harness.common.progress import Progress
 from harness.distribution.locate import find
+from harness.load.load_clients import resident_of
 from harness.load.resident import ResidentClient
 from harness.soak.checker_process import CheckerProcess, checker_version
 from harness.soak.compared_replicas import comparisons_in

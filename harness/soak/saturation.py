@@ -9,12 +9,12 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from harness.admin.topics import Topics
-from harness.benchmark.load_clients import LoadClients
 from harness.cluster.cluster_view import view
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.wait import wait_for
 from harness.faults.network import bandwidth_limited
 from harness.load.command import Produce
+from harness.load.load_clients import LoadClients
 from harness.run_folder.run_folder import RunFolder
 from harness.soak.pace import FULL_RATE, Pace
 

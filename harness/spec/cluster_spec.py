@@ -13,14 +13,14 @@ from pydantic import AfterValidator, BeforeValidator, Field, ValidationInfo, fie
 
 from harness.common.only_as_default import ONLY_AS_DEFAULT
 from harness.common.validation import Strict, read_yaml, unknown, validated
+from harness.input_files.errors import InvalidValue, quoted
+from harness.input_files.values import as_text, size
 from harness.spec.inventory import Machine, assign
 from harness.spec.kafka_settings import RACKSPAN_ONLY, BrokerSettings, is_stored, reject_on_stock
 from harness.spec.links import Link, resolve
 from harness.spec.node_names import broker_names, controller_names, rack_label
 from harness.spec.profiles import Profile
 from harness.spec.rackspan_level import FEATURE
-from yaml_input.errors import InvalidValue, quoted
-from yaml_input.values import as_text, size
 
 __all__ = [
     "DOCKER_RACKS",

@@ -14,8 +14,8 @@ from pydantic import Field, field_validator
 
 from harness.common.errors import usage_error
 from harness.common.validation import Strict, read_yaml, validated
+from harness.input_files.located import overlaid
 from harness.spec.node_names import broker_name, controller_name
-from yaml_input.located import overlaid
 
 ADDRESS = r"[A-Za-z0-9][A-Za-z0-9.:-]*"  # nothing that ssh would take for an option
 ANY_RACK = "*"  # the rack of a machine that may join whichever rack needs one

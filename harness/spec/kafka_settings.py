@@ -11,9 +11,9 @@ from typing import Annotated, Literal
 
 from pydantic import BeforeValidator, ValidationInfo
 
-from yaml_input.errors import InvalidValue, quoted
-from yaml_input.located import Unquoted
-from yaml_input.values import BOOLEANS, as_text, duration, exact_number, size
+from harness.input_files.errors import InvalidValue, quoted
+from harness.input_files.located import Unquoted
+from harness.input_files.values import BOOLEANS, as_text, duration, exact_number, size
 
 Scope = Literal["broker", "topic", "producer"]
 # Validation context of a spec that an earlier command accepted. Its settings are used exactly as they were stored.

@@ -8,9 +8,9 @@ from itertools import combinations, permutations
 
 from pydantic import BaseModel, ConfigDict, Field, field_validator
 
-from yaml_input.errors import quoted
-from yaml_input.models import Strict
-from yaml_input.values import duration
+from harness.input_files.errors import quoted
+from harness.input_files.models import Strict
+from harness.input_files.values import duration
 
 DEFAULT = "default"
 MAX_RACKS = 30  # a queue a pair: 435 of them

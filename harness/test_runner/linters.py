@@ -14,7 +14,7 @@ from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.distribution.build import gradle
-from harness.upstream_tests.classes import artifacts
+from harness.judge.kafka_tests.classes import artifacts
 
 EXEMPT = "gradle/lint/exempt.txt"
 _SHEBANG = re.compile(rb"#!.*\b(sh|bash|dash|ksh)\b")

@@ -9,7 +9,7 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from concurrent.futures import CancelledError
 
-from harness.benchmark.cpu_usage import CpuTicks
+from harness.common.cpu_usage import CpuTicks
 
 # Idle for so much of so many seconds: clusters that start one after the other leave shorter gaps, and those that have
 # too little time lose more of it by elections, retries and reconnects than is idle.

@@ -11,16 +11,16 @@ from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
+from harness.backends.network.netns_support import attempt
 from harness.cluster.disk_image import obstacle
 from harness.common.errors import usage_error
 from harness.common.paths import project_root
 from harness.common.seeds import first_seed
 from harness.distribution.build import gradle_command
 from harness.ducktape_support.suites import chosen_tests, symbols_in
-from harness.network.netns_support import attempt
+from harness.judge.kafka_tests.patched_files import classes_for_patches
 from harness.test_runner.second_attempts import OPTIONS
 from harness.test_runner.test_stages import Stage
-from harness.upstream_tests.patched_files import classes_for_patches
 
 # The six tests of the proposal's plan, which `rackspan run` runs.
 PLAN = "system_tests/suites/plan.yml"
@@ -48,10 +48,10 @@ COMPILED = "tool chain and reproducible build"
 EMPTY_MACHINE = "harness.tests.empty_machine"
 ORDINARY_USER = "harness.tests.ordinary_user"
 KAFKA = ("kafka-patch", "gradle", "build.gradle", "settings.gradle")
-HARNESS = ("harness", "yaml_input", "campaigns", *KAFKA, "Dockerfile", "compose.yaml")
-ANALYSIS = ("spark_analysis", "yaml_input", "harness/run_folder", "docs/results")
-CODE = ("harness", "system_tests", "spark_analysis", "yaml_input", "kafka-patch/kpatch")
-HARNESS_TESTS = ("harness/tests", "system_tests/tests")
+HARNESS = ("harness", "campaigns", *KAFKA, "Dockerfile", "compose.yaml")
+ANALYSIS = ("spark_analysis", "harness/input_files", "harness/run_folder", "docs/results")
+CODE = ("harness", "system_tests", "spark_analysis", "kafka-patch/kpatch")
+HARNESS_TESTS = ("harness/tests", "system_tests/tests", "system_tests/labs/tests")
 PATCH_TESTS = "kafka-patch/kpatch/tests"
 _DRILL = "system_tests/sites/drill_test.py"
 _INSTALLATION = "harness/tests/installation"
@@ -141,7 +141,14 @@ def _long_stages(folder: Path) -> list[ListedStage]:
             for layout, racks in (("2+2", "q:0,a:2,b:2"), ("2+2+2", "q:0,a:2,b:2,c:2"))
         ),
         pytest_stage(COMPILED, KAFKA, reports, PATCH_TESTS, "-m", "slow"),
-        pytest_stage(CLEAN_ROOT, (*KAFKA, "harness"), reports, "harness/tests", f"--ignore={_INSTALLATION}", *slow),
+        pytest_stage(
+            CLEAN_ROOT,
+            (*KAFKA, "harness", "system_tests/labs"),
+            reports,
+            *HARNESS_TESTS,
+            f"--ignore={_INSTALLATION}",
+            *slow,
+        ),
         pytest_stage("installed wheel", (*KAFKA, *CODE), reports, _INSTALLATION, *slow),
     ]
     for name, program, covers in (
@@ -225,7 +232,7 @@ def upstream_stage(reports: Path, classes: Callable[[], Sequence[str]]) -> Liste
     """A stage that runs test classes of Kafka, which are known only after the build. No stored result is reused."""
     place = reports / "upstream"
     command = (_COMMAND, "verify-stock", "--fresh", "--out", str(place))
-    return ListedStage("upstream tests", (*KAFKA, "harness/upstream_tests"), lambda: (*command, *classes()), place)
+    return ListedStage("upstream tests", (*KAFKA, "harness/judge/kafka_tests"), lambda: (*command, *classes()), place)
 
 
 def _soak(out: Path, full: bool) -> Sequence[str]:

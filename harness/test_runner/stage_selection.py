@@ -6,10 +6,10 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from harness.judge.kafka_tests.patched_files import classes_for_patches
 from harness.test_runner import stage_list
 from harness.test_runner.shards import THIRDS, Shard, subset_options
 from harness.test_runner.stage_list import HARNESS, SHARDED_STAGES, SYSTEM_TESTS, ListedStage
-from harness.upstream_tests.patched_files import classes_for_patches
 
 UNDIVIDED = ("main job", "soak", "documents")  # each shard runs one of them
 LONG_PYTEST = "(cluster or variant) and not documents and not slow"

@@ -14,15 +14,15 @@ from hypothesis import settings
 
 from harness.admin.topics import Topics
 from harness.backends import docker
+from harness.backends.network.bridges import settle
+from harness.backends.network.netns_support import attempt
 from harness.cluster import cluster_folders, lifecycle
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.paths import project_root
 from harness.common.process_tree import end_on_signals
 from harness.common.progress import Progress
-from harness.lab.helm import install_helm, installed_helm
+from harness.distribution.helm import install_helm, installed_helm
 from harness.load.resident import ResidentClient, resident_client
-from harness.network.bridges import settle
-from harness.network.netns_support import attempt
 from harness.spec.cluster_spec import ClusterSpec, parse
 from harness.tests import docker_engine as engines
 from harness.tests.support.load_broker import LIBS

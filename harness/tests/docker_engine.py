@@ -21,9 +21,9 @@ from pathlib import Path
 import docker
 import docker.errors
 
+from harness.backends.network import namespaces
 from harness.common.process_tree import children, end_with_parent
 from harness.common.wait import Pending, wait_for
-from harness.network import namespaces
 from harness.tests.ssh_machines import is_root
 from harness.tests.support.limits import STUCK
 

@@ -21,11 +21,11 @@ from collections.abc import Mapping, Sequence
 from contextlib import nullcontext
 from pathlib import Path
 
+from harness.backends.host import last_lines
 from harness.common.errors import Exit, RackspanError, environment_error
 from harness.common.paths import project_root
 from harness.common.process_tree import end_on_signals
 from harness.distribution import jdk
-from harness.hosts.host import last_lines
 from harness.test_runner.stage_list import SHORT
 from harness.tests.empty_machine import Steps
 from harness.tests.support.machine_root import HOME_FILES, registry_variables

@@ -21,10 +21,10 @@ from pathlib import Path
 import yaml
 
 from harness.backends.netns import NetnsBackend
+from harness.backends.network import namespaces
+from harness.backends.network.netns_support import attempt
 from harness.common.paths import project_root
 from harness.common.wait import wait_for
-from harness.network import namespaces
-from harness.network.netns_support import attempt
 from harness.spec.cluster_spec import parse
 from harness.spec.cluster_state import State
 from harness.spec.topology import Node, plan

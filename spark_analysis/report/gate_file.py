@@ -7,11 +7,11 @@ from typing import Literal
 
 from pydantic import Field, field_validator, model_validator
 
+from harness.input_files import reader
+from harness.input_files.errors import InputError, InvalidValue
+from harness.input_files.models import Strict, validate
 from spark_analysis.errors import USAGE, AnalysisError
 from spark_analysis.statistics.verdict_words import BEYOND, FLOOR_MET, GOAL_MET, IMPROVED, REGRESSED, WITHIN_NOISE
-from yaml_input import reader
-from yaml_input.errors import InputError, InvalidValue
-from yaml_input.models import Strict, validate
 
 _VERDICTS = {"ratio": (IMPROVED, WITHIN_NOISE, REGRESSED), "goal": (GOAL_MET, FLOOR_MET, BEYOND)}
 # Values of `of` in the files of the first release.

@@ -11,8 +11,8 @@ from signal import SIGKILL
 from confluent_kafka.admin import AdminClient, NewPartitions  # type: ignore[attr-defined]  # exported without saying so
 
 from harness.admin.reassignment import places, submit
+from harness.backends.host import ProcessState
 from harness.common.wait import wait_for
-from harness.hosts.host import ProcessState
 from harness.recording.log_errors import Allowed
 from system_tests.lib import outages
 from system_tests.lib.base import PATIENT, RackTest

@@ -10,7 +10,7 @@ from harness.admin.reassignment import lead
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.new_disk import disk_replaced
-from harness.upstream_tests.classes import artifacts
+from harness.judge.kafka_tests.classes import artifacts
 from system_tests.lib import expect, outages
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.bulk import SECONDS, BulkProducer, expect_once_in_order

@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial
 
+from harness.backends.host import Output
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import LoadService
 from harness.faults.network import cut
 from harness.faults.process import nodes_down
-from harness.hosts.host import Output
 from harness.recording.metrics import scrape, total
 from system_tests.lib import acks, expect, printed
 from system_tests.lib.base import PATIENT, RackTest

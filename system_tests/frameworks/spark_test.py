@@ -11,7 +11,7 @@ from harness.common.wait import Pending
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.program_service import ProgramService
 from harness.faults.rack import rack_down
-from harness.third_party_clients.registry import BUILT
+from harness.load.third_party_clients.registry import BUILT
 from system_tests.frameworks.lines import LineProducer, TopicLines, differences
 from system_tests.lib import acks, expect
 from system_tests.lib.base import RackTest

@@ -1,1 +1,1 @@
-"""Stages that run Rackspan on real Kubernetes and systemd. Each is a program, and needs root."""
+"""Real Kubernetes and systemd in namespaces of their own, and the stages that run Rackspan on them. Needs root."""

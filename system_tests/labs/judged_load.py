@@ -14,9 +14,9 @@ from typing import Any, Protocol
 import pyarrow as pa
 
 from harness.admin.topics import Topics
-from harness.benchmark.load_clients import ClientTarget, LoadClients, load_clients
 from harness.common.progress import Progress
 from harness.load.client import LoadClient
+from harness.load.load_clients import ClientTarget, LoadClients, load_clients
 from harness.load.resident import resident_client
 from harness.recording.log_files import METADATA
 from harness.recording.metadata_timeline import timeline

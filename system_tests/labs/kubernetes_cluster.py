@@ -13,9 +13,9 @@ import yaml
 
 from harness.common.errors import RackspanError
 from harness.common.wait import Pending, wait_for
+from harness.distribution.helm import CHART
 from harness.distribution.locate import Distribution
-from harness.lab.helm import CHART
-from harness.lab.kubernetes import KubernetesLab, Object, is_ready
+from system_tests.labs.kubernetes import KubernetesLab, Object, is_ready
 from system_tests.labs.stage import SLOW, expect
 
 BROKERS = {100: "kafka-a-100", 200: "kafka-b-200", 300: "kafka-c-300"}

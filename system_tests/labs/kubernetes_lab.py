@@ -16,8 +16,8 @@ from harness.common.errors import RackspanError, usage_error
 from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.distribution.locate import find
-from harness.lab.kubernetes import KubernetesLab
-from harness.lab.sandbox import Sandbox
+from system_tests.labs.kubernetes import KubernetesLab
+from system_tests.labs.sandbox import Sandbox
 from system_tests.labs.stage import run_stage
 
 FOLDER = project_root() / "build" / "kubernetes-lab"

@@ -9,9 +9,9 @@ from pathlib import Path
 
 from harness.common.progress import Progress
 from harness.common.wait import wait_for
-from harness.lab.helm import CONFIG
-from harness.lab.kubernetes import Object
+from harness.distribution.helm import CONFIG
 from system_tests.labs.judged_load import judged_load
+from system_tests.labs.kubernetes import Object
 from system_tests.labs.kubernetes_cluster import BROKERS, CONTROLLERS, WAIT, ZONES, Cluster, expect_failure
 from system_tests.labs.stage import SLOW, expect
 from system_tests.lib.releases import THIRD, release

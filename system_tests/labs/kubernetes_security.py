@@ -10,7 +10,7 @@ import yaml
 
 from harness.common.progress import Progress
 from harness.common.wait import wait_for
-from harness.lab.helm import CONFIG
+from harness.distribution.helm import CONFIG
 from system_tests.labs.kubernetes_cluster import BROKERS, CONTROLLERS, Cluster, expect_failure
 from system_tests.labs.kubernetes_phases import expect_voters
 from system_tests.labs.stage import SLOW, expect

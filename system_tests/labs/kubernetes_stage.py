@@ -15,16 +15,16 @@ from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.common.subprocesses import run
+from harness.distribution.helm import install_helm
 from harness.distribution.locate import find
-from harness.lab.helm import install_helm
-from harness.lab.kubernetes import KubernetesLab
-from harness.lab.sandbox import Sandbox
 from system_tests.labs import kubernetes_guards as guards
 from system_tests.labs import kubernetes_phases as phases
+from system_tests.labs.kubernetes import KubernetesLab
 from system_tests.labs.kubernetes_cluster import Cluster
 from system_tests.labs.kubernetes_external import serve_outside
 from system_tests.labs.kubernetes_lab import FOLDER
 from system_tests.labs.kubernetes_security import secure
+from system_tests.labs.sandbox import Sandbox
 from system_tests.labs.stage import LabUnavailable, run_child, run_stage
 from system_tests.lib.releases import THIRD, has_release, release
 

@@ -16,8 +16,8 @@ from harness.common.errors import Exit, RackspanError
 from harness.common.paths import project_root
 from harness.common.process_tree import end_on_signals, end_with_parent
 from harness.common.progress import Progress
-from harness.lab.sandbox import obstacle
 from harness.test_runner.test_counts import write_cases
+from system_tests.labs.sandbox import obstacle
 
 SLOW = 1800  # seconds for a start or a rolling restart on a busy machine
 

@@ -12,9 +12,9 @@ from harness.cluster.cluster_view import View, view
 from harness.common.paths import project_root
 from harness.common.wait import Pending, wait_for
 from harness.distribution.locate import Distribution
-from harness.lab.sandbox import Sandbox
-from harness.lab.systemd_machine import Machine
+from system_tests.labs.sandbox import Sandbox
 from system_tests.labs.stage import SLOW
+from system_tests.labs.systemd_machine import Machine
 
 HOSTS = ("kafka-a", "kafka-b", "kafka-c")
 HOME = "/usr/share/rackspan-kafka"

@@ -11,7 +11,6 @@ from confluent_kafka import Consumer, TopicPartition
 from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.common.wait import Pending, wait_for
-from harness.lab.systemd_machine import Machine
 from system_tests.labs.judged_load import judged_load
 from system_tests.labs.stage import expect
 from system_tests.labs.systemd_cluster import (
@@ -22,6 +21,7 @@ from system_tests.labs.systemd_cluster import (
     SystemdCluster,
     readme_commands,
 )
+from system_tests.labs.systemd_machine import Machine
 
 CURRENT = "/lab/current.deb"
 RELEASED = "/lab/released.deb"

@@ -13,12 +13,12 @@ from pathlib import Path
 from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.distribution.locate import find
-from harness.lab.sandbox import Sandbox
-from harness.lab.systemd_machine import create_machines, hosts_file
 from system_tests.labs import systemd_phases as phases
 from system_tests.labs.debian_packages import write_package
+from system_tests.labs.sandbox import Sandbox
 from system_tests.labs.stage import run_child, run_stage
 from system_tests.labs.systemd_cluster import HOSTS, JVM, SystemdCluster
+from system_tests.labs.systemd_machine import create_machines, hosts_file
 from system_tests.lib.releases import THIRD, has_release, release
 
 FOLDER = project_root() / "build" / "systemd-lab"

@@ -8,9 +8,9 @@ import tempfile
 from collections.abc import Iterable
 from pathlib import Path
 
+from harness.backends.host import exports
 from harness.cluster.node import KafkaNode
 from harness.common.paths import project_root
-from harness.hosts.host import exports
 from harness.recording.log_files import METADATA
 
 _PAGE = project_root() / "docs" / "operations" / "backup.md"

@@ -13,6 +13,7 @@ from ducktape.tests.test import Test
 from ducktape.tests.test_context import TestContext
 
 from harness.admin.topics import Topics
+from harness.backends.host import Capability
 from harness.cluster.security import client_properties
 from harness.common.process_tree import end_with_parent
 from harness.common.wait import Pending, wait_for
@@ -22,14 +23,13 @@ from harness.ducktape_support.copy_service import CopyService
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import Acks, LoadService
 from harness.ducktape_support.steered_service import Row
-from harness.hosts.host import Capability
 from harness.load.command import Copy, Produce
+from harness.load.third_party_clients.registry import named
 from harness.recording.log_errors import Allowed
 from harness.recording.metrics import Sampler
 from harness.recording.readback import read_back
 from harness.run_folder.run_folder import RunFolder
 from harness.spec.cluster_spec import ClusterSpec, parse
-from harness.third_party_clients.registry import named
 from system_tests.lib import acks
 from system_tests.lib.new_topics import KnownTopics
 from system_tests.lib.tested_build import missing_features_named, use_distribution
@@ -139,7 +139,7 @@ class RackTest(Test):  # type: ignore[misc]  # ducktape has no types
         return result, "" if error == "OK" else error
 
     def stock_python(self, kafka: KafkaRacks, client: str, name: str, topic: str, **options: Any) -> ClientProducer:
-        """A started stock Python producer (a key of the registry); options: harness/third_party_clients/README.md."""
+        """A started stock Python producer (a key of the registry); options: harness/load/third_party_clients/README.md."""
         service = ClientProducer(self.test_context, named(client), name, kafka.bootstrap, topic, self.run, **options)
         service.start()
         return service

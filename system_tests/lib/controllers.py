@@ -10,11 +10,11 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
+from harness.backends.host import Output, exports
 from harness.cluster.node import KafkaNode
 from harness.common.paths import project_root
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
-from harness.hosts.host import Output, exports
 from harness.recording.log_files import METADATA
 from system_tests.lib.outages import SECONDS
 

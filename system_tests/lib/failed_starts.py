@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from contextlib import suppress
 
+from harness.backends.host import ProcessState
 from harness.cluster.node import KafkaNode
 from harness.cluster.readiness import NodeFailed
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
-from harness.hosts.host import ProcessState
 from harness.recording.log_errors import Allowed
 from system_tests.lib.outages import SECONDS
 

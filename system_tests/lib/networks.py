@@ -8,9 +8,9 @@ from typing import Any
 
 from ducktape.mark import ignore
 
+from harness.backends.network.namespaces import capable
+from harness.backends.network.netns_support import attempt
 from harness.ducktape_support.session import NO_NETWORKS
-from harness.network.namespaces import capable
-from harness.network.netns_support import attempt
 
 __all__ = ["Test", "can_be_had", "needs_networks"]
 

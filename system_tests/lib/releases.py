@@ -16,7 +16,7 @@ from harness.common.paths import locked_wait, project_root
 from harness.common.subprocesses import run
 from harness.distribution.build import gradle_command
 from harness.distribution.locate import Distribution, find
-from harness.upstream_tests.classes import artifacts
+from harness.judge.kafka_tests.classes import artifacts
 from system_tests.lib.networks import Test
 
 THIRD = "18fb57f6"  # 4.3.1-3

@@ -10,12 +10,12 @@ from dataclasses import replace
 from signal import SIGKILL
 from typing import Any
 
+from harness.backends.host import Output, Process, ProcessState
 from harness.cluster.security import client_file
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
-from harness.hosts.host import Output, Process, ProcessState
 from harness.recording.metrics import scrape
 from system_tests.lib.outages import SECONDS
 

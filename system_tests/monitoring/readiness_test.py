@@ -7,12 +7,12 @@ import re
 from confluent_kafka import Producer
 
 from harness.admin import reassignment
+from harness.backends.host import exports
 from harness.cluster.server_properties import AUTO_JOIN
 from harness.cluster.storage import meta_properties, random_id
 from harness.common.wait import Pending, pause, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.new_disk import replace_disk, wait_voters_missed
-from harness.hosts.host import exports
 from harness.recording.log_errors import Allowed
 from harness.recording.metrics import scrape
 from system_tests.lib import controllers, outages

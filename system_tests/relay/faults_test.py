@@ -8,11 +8,11 @@ from typing import Any
 
 from ducktape.mark import matrix
 
+from harness.backends.network import blackhole_routes
 from harness.cluster.node import KafkaNode
 from harness.common.wait import pause, wait_for
 from harness.faults.file_system import disk_hung, mount_disks
 from harness.faults.process import nodes_down
-from harness.network import blackhole_routes
 from harness.recording.metrics import scrape, total
 from system_tests.lib import outages
 from system_tests.lib.mounted_disks import needs_disks

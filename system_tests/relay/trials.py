@@ -12,11 +12,11 @@ from typing import Any
 
 from confluent_kafka import KafkaError, Producer
 
+from harness.backends.host import Process
 from harness.cluster.dynamic_defaults import ensure_defaults
 from harness.cluster.node import KafkaNode
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
-from harness.hosts.host import Process
 from harness.recording.metadata_timeline import records
 from harness.spec.cluster_spec import ClusterSpec
 from system_tests.lib import expect

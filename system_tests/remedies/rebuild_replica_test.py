@@ -11,9 +11,9 @@ from pathlib import Path
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 
+from harness.backends.host import exports
 from harness.common.paths import project_root
 from harness.ducktape_support.kafka_service import KafkaRacks
-from harness.hosts.host import exports
 from harness.spec.profiles import TIMEOUTS_ONLY
 from system_tests.disks.damage import lose_batch
 from system_tests.disks.verify_test import verify, wait_in_sync

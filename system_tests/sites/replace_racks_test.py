@@ -6,8 +6,8 @@ import json
 from signal import SIGKILL
 
 from harness.admin.reassignment import places, submit
+from harness.backends.host import Output, ProcessState
 from harness.common.wait import wait_for
-from harness.hosts.host import Output, ProcessState
 from system_tests.lib import expect, outages, permissions
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.outages import SECONDS

@@ -12,14 +12,14 @@ import pytest
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 from harness.common.progress import Progress
+from harness.distribution import packages
 from harness.ducktape_support.load_service import Acks
 from harness.ducktape_support.steered_service import Row
-from harness.lab import packages
+from harness.load.third_party_clients import prepare, registry
+from harness.load.third_party_clients.output import Records, report_read
+from harness.load.third_party_clients.registry import CLIENTS, named
+from harness.load.third_party_clients.toolchains import GO, NODE, Toolchain
 from harness.run_folder.run_folder import arrow_schema
-from harness.third_party_clients import prepare, registry
-from harness.third_party_clients.output import Records, report_read
-from harness.third_party_clients.registry import CLIENTS, named
-from harness.third_party_clients.toolchains import GO, NODE, Toolchain
 from system_tests.third_party_clients import outcomes, table
 from system_tests.third_party_clients.outcomes import ClientResult, Reported
 

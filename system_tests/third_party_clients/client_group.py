@@ -22,8 +22,8 @@ from harness.load.client import LoadClient
 from harness.load.command import Produce, Read
 from harness.load.process import LoadProcess
 from harness.load.records import read_reads
+from harness.load.third_party_clients.registry import CLIENTS, Client
 from harness.recording.metrics import total
-from harness.third_party_clients.registry import CLIENTS, Client
 from system_tests.lib.base import RackTest
 from system_tests.third_party_clients.outcomes import ClientResult, Reported, skipped
 

@@ -8,7 +8,7 @@ from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.network import cut
 from harness.load.process import LoadProcess
-from harness.third_party_clients.registry import CLIENTS, Client
+from harness.load.third_party_clients.registry import CLIENTS, Client
 from system_tests.lib import outages
 from system_tests.lib.base import RackTest
 from system_tests.lib.networks import needs_networks

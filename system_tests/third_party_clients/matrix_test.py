@@ -7,9 +7,9 @@ import time
 from harness.common.wait import Pending, pause, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.rack import rack_down
+from harness.load.third_party_clients.registry import named
 from harness.recording.log_errors import Allowed
 from harness.spec.profiles import TIMEOUTS_ONLY
-from harness.third_party_clients.registry import named
 from system_tests.lib import acks, expect
 from system_tests.lib.base import RackTest
 from system_tests.third_party_clients import outcomes, table

@@ -6,9 +6,9 @@ import subprocess
 
 import pytest
 
+from harness.backends.host import Output
+from harness.backends.network import blackhole_routes
 from harness.common.errors import Exit, RackspanError
-from harness.hosts.host import Output
-from harness.network import blackhole_routes
 from harness.spec.cluster_spec import parse
 from harness.spec.links import At, LinkState
 from harness.spec.topology import plan

@@ -9,10 +9,10 @@ from signal import SIGCONT, SIGKILL, SIGSTOP
 import pytest
 
 from harness.backends.base import end_processes
+from harness.backends.host import Host, Process, ProcessState
 from harness.backends.local import MARKER, LocalBackend, LocalHost
 from harness.common.errors import RackspanError
 from harness.common.wait import wait_for
-from harness.hosts.host import Host, Process, ProcessState
 from harness.tests.support.limits import STUCK
 
 

@@ -14,12 +14,12 @@ import pytest
 import yaml
 
 from harness.backends.local import MARKER, processes_with
+from harness.backends.network.blackhole_routes import NUMBER
 from harness.backends.ssh import MACHINES, SshBackend, SshHost
 from harness.backends.ssh_connection import Connection
 from harness.common.errors import Exit, RackspanError
 from harness.common.paths import project_root
 from harness.distribution.locate import Distribution
-from harness.network.blackhole_routes import NUMBER
 from harness.spec import inventory
 from harness.spec.cluster_spec import parse
 from harness.spec.cluster_state import State

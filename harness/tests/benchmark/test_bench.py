@@ -10,6 +10,8 @@ import pytest
 import yaml
 from typer.testing import CliRunner
 
+from harness.backends.network import link_measurement
+from harness.backends.network.netns_support import attempt
 from harness.benchmark import workload
 from harness.benchmark.run import measure, run_bench
 from harness.cli import report
@@ -19,8 +21,6 @@ from harness.cli.run import compare
 from harness.cluster import cluster_folders
 from harness.common.errors import Exit, RackspanError
 from harness.faults.partitions import leaders_moved
-from harness.network import link_measurement
-from harness.network.netns_support import attempt
 from harness.run_folder import run_folder
 from harness.spec.profiles import TIMEOUTS_ONLY
 from harness.tests.support.commands import rackspan

@@ -8,8 +8,8 @@ import time
 import pytest
 
 from harness.benchmark import outage
-from harness.benchmark.cpu_usage import CpuTicks
 from harness.cli.run import comparisons, on_jvm, shortened
+from harness.common.cpu_usage import CpuTicks
 from harness.spec.cluster_spec import ClusterSpec, parse
 from harness.spec.replica_assignment import assignment
 from harness.spec.topology import plan

@@ -6,9 +6,9 @@ import pytest
 
 from harness.cli import build as command
 from harness.common.errors import RackspanError
-from harness.tests.upstream_tests.custom_builds import custom_build, diff
-from harness.upstream_tests import patch_tests
-from harness.upstream_tests.session import SuiteResult
+from harness.judge.kafka_tests import patch_tests
+from harness.judge.kafka_tests.session import SuiteResult
+from harness.tests.judge.kafka_tests.custom_builds import custom_build, diff
 
 CODE = diff("core/src/main/scala/kafka/Own.scala", None, "package kafka\n")
 TEST = diff("core/src/test/scala/unit/kafka/OwnTest.scala", None, "package kafka\n")

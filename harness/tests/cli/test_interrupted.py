@@ -10,10 +10,10 @@ from pathlib import Path
 import psutil
 import pytest
 
+from harness.backends.host import ProcessState
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.paths import project_root
 from harness.common.wait import wait_for
-from harness.hosts.host import ProcessState
 from harness.tests.support.commands import begin, in_background, processes, rackspan
 from harness.tests.support.limits import STUCK
 

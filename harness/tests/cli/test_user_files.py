@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from harness.benchmark.scorecard import overload
 from harness.cluster import cluster_folders, lifecycle
 from harness.common.errors import Exit, RackspanError
 from harness.common.paths import locked, project_root
-from harness.experiments import overload
 from harness.spec.cluster_spec import parse
 from harness.spec.cluster_state import State
 from harness.tests.support.commands import rackspan

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
+from harness.backends.host import ProcessState
 from harness.backends.local import MARKER, LocalHost
 from harness.cluster import class_archive
 from harness.common.paths import locked
 from harness.distribution.locate import Distribution
-from harness.hosts.host import ProcessState
 from harness.tests.support.notes import Notes
 
 

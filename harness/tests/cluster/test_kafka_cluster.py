@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from harness.admin.topics import Topics
+from harness.backends.host import ProcessState
 from harness.cluster.cluster_view import answers
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.lifecycle import AlreadyUp
@@ -19,7 +20,6 @@ from harness.common.errors import Exit, RackspanError
 from harness.common.paths import block_owner
 from harness.common.wait import Pending, wait_for
 from harness.faults.rack import rack_down
-from harness.hosts.host import ProcessState
 from harness.tests.conftest import small
 from harness.tests.support.commands import rackspan
 from harness.tests.support.limits import STUCK

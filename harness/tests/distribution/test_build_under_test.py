@@ -10,18 +10,18 @@ import pytest
 
 from harness.common.errors import Exit
 from harness.common.paths import project_root
-from harness.differential.campaign import spec_of
 from harness.distribution.container_image import tag_of
 from harness.distribution.locate import Distribution, find
 from harness.ducktape_support.options import Options
 from harness.ducktape_support.session import run_suite
+from harness.soak.differential.campaign import spec_of
 from harness.test_runner.named_tests import Request
 from harness.tests.support.commands import rackspan
 from harness.tests.support.custom_builds import copied_build
 
 SPELLINGS = """
 from harness.spec.cluster_spec import parse
-from harness.third_party_clients.registry import named
+from harness.load.third_party_clients.registry import named
 from system_tests.lib.base import RackTest
 
 

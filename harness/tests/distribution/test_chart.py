@@ -13,8 +13,8 @@ import yaml
 
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
-from harness.lab.helm import CHART, CONFIG
-from harness.lab.manifests import manifests
+from harness.distribution.helm import CHART, CONFIG
+from harness.distribution.manifests import manifests
 from harness.tests.support.chart import pod, rendered
 from harness.tests.support.entry_point import Container
 
@@ -43,7 +43,7 @@ EVERYTHING = {
 def test_the_plain_manifests_are_those_of_the_chart(helm: Path) -> None:
     expected = manifests(helm)
     files = [*(CONFIG / "kubernetes").glob("*.yaml"), CONFIG / "autopilot" / "kubernetes.yaml"]
-    assert {file: file.read_text() for file in files} == expected, "run `python -m harness.lab.manifests`"
+    assert {file: file.read_text() for file in files} == expected, "run `python -m harness.distribution.manifests`"
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from harness.common.errors import RackspanError
-from harness.lab.helm import CHART
+from harness.distribution.helm import CHART
 from harness.tests.support.chart import pod, pods, rendered, variables_of
 from harness.tests.support.kubernetes_api import serving
 

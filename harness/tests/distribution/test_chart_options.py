@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from harness.common.errors import RackspanError
-from harness.lab.helm import CHART, CONFIG
+from harness.distribution.helm import CHART, CONFIG
 from harness.tests.support.chart import pod, pods, rendered, variables_of
 
 pytestmark = pytest.mark.variant

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from harness.common.errors import Exit, RackspanError
-from harness.lab.packages import mirror
+from harness.distribution.packages import mirror
 from harness.tests.empty_machine import Steps, main, named, succeeded
 from harness.tests.support.machine_root import Ran, make_root
 

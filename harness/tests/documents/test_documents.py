@@ -15,9 +15,9 @@ import pytest
 
 from harness.admin.cluster_defaults import set_default
 from harness.admin.topics import Topics
+from harness.backends.network.netns_support import attempt
 from harness.common.paths import project_root
 from harness.distribution.locate import find
-from harness.network.netns_support import attempt
 from harness.tests.support.commands import without_start
 from harness.tests.support.kafka_tools import tool_environment
 
@@ -66,7 +66,7 @@ ELSEWHERE = {
     "./rackspan report --into docs/results/counts/performance/report.md": "test_report_command.py",
     "./rackspan test system_tests/third_party_clients": "acks system tests",
     "./rackspan test system_tests/suites/smoke.yml": "system tests and main job; test_ducktape_support.py",
-    ".venv/bin/python -m harness.lab.manifests": "test_chart.py compares its result with the files",
+    ".venv/bin/python -m harness.distribution.manifests": "test_chart.py compares its result with the files",
     ".venv/bin/python -m system_tests.labs.kubernetes_lab up": "Kubernetes, which starts the same lab",
     ".venv/bin/python -m system_tests.labs.kubernetes_stage --attach install zone": "Kubernetes, with all phases",
     "bin/kafka-delete-records.sh --bootstrap-server HOST:9092 --offset-json-file offsets.json": "full_disk_test.py",
@@ -81,7 +81,7 @@ ONE_CONTROLLER = {"bin/kafka-racks.sh roll --dry-run --bootstrap-server HOST:909
 # The pages show the experiments at the length of their figures. These options, which override those of the page,
 # check that each command works without repeating the measurement.
 SHORTENED = {
-    ".venv/bin/python -m harness.experiments.overload --controllers 3": "--seconds 5",
+    ".venv/bin/python -m harness.benchmark.scorecard.overload --controllers 3": "--seconds 5",
 }
 
 # Commands of more than 20 s, and those that read their results: only `rackspan test --full` runs them.

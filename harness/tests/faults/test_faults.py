@@ -11,6 +11,7 @@ import pytest
 
 from harness.admin.reassignment import reassign
 from harness.admin.topics import Topics
+from harness.backends.host import ProcessState
 from harness.cli import fault
 from harness.cluster.cluster_view import Partition
 from harness.cluster.kafka_cluster import KafkaCluster
@@ -23,7 +24,6 @@ from harness.faults.new_disk import disk_replaced, replace_disk
 from harness.faults.partitions import led_by, moved_leaders, moved_replicas, replicas_moved, without
 from harness.faults.process import nodes_down
 from harness.faults.rolling import rolling_restart
-from harness.hosts.host import ProcessState
 from harness.spec.cluster_spec import parse
 from harness.spec.topology import plan
 from harness.tests.cluster.test_kafka_cluster import Record, home_of

@@ -15,10 +15,10 @@ import pytest
 from harness.common.paths import project_root
 from harness.ducktape_support.session import CLUSTER
 from harness.test_runner.stage_list import SHORT
+from harness.tests.judge.kafka_tests.custom_builds import diff
 from harness.tests.support import planted_patches
 from harness.tests.support.installed_copy import InstalledCopy, build_wheel
 from harness.tests.support.own_workload import BRIEF, write_documented_workload
-from harness.tests.upstream_tests.custom_builds import diff
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(3600)]
 

@@ -11,11 +11,11 @@ from harness.common.progress import Progress
 from harness.ducktape_support import session
 from harness.judge import applicable_tests, checked_load, run
 from harness.judge.check import Build, Result
+from harness.judge.kafka_tests.session import NO_TIME, SuiteResult
 from harness.judge.speed import benchmarks
 from harness.soak.results import Cycle, Soak
+from harness.tests.judge.kafka_tests.custom_builds import custom_build
 from harness.tests.support.commands import rackspan
-from harness.tests.upstream_tests.custom_builds import custom_build
-from harness.upstream_tests.session import NO_TIME, SuiteResult
 
 TOTALS = {"sent": 9, "acknowledged": 9, "refused": 0, "unknown": 0, "longest_silence_ms": 1}
 STOPPED = RackspanError("timed out waiting for 40 acknowledgements", observed="0 acknowledged", do="read the logs")

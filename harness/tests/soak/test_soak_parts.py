@@ -75,9 +75,10 @@ def test_the_version_of_the_checker_changes_with_what_a_verdict_follows_from(
 ) -> None:
     analysis = project_root() / "spark_analysis"
     shutil.copytree(analysis, tmp_path / analysis.name, ignore=shutil.ignore_patterns("tests"))
-    (tmp_path / "yaml_input").symlink_to(project_root() / "yaml_input")
     (tmp_path / SCHEMA).parent.mkdir(parents=True)
     shutil.copy(project_root() / SCHEMA, tmp_path / SCHEMA)
+    (tmp_path / "harness/__init__.py").touch()
+    (tmp_path / "harness/input_files").symlink_to(project_root() / "harness/input_files")
     with (tmp_path / changed).open("a") as file:
         file.write("\n")
     command = [sys.executable, "-E", "-m", "spark_analysis", "checker-version"]

@@ -10,9 +10,9 @@ from typing import Any, cast
 import pytest
 from typer.testing import CliRunner
 
+from harness.backends.host import Process, ProcessState
 from harness.cli.app import app
 from harness.common.errors import Exit, RackspanError
-from harness.hosts.host import Process, ProcessState
 from harness.soak import relay
 from harness.soak.parts import read
 from harness.soak.results import Soak

@@ -16,13 +16,13 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-from harness.backends import BACKENDS
 from harness.backends.base import Backend, end_processes
+from harness.backends.host import Host, Process
 from harness.backends.local import MARKER, LocalBackend
+from harness.backends.network.link_controller import Links
+from harness.backends.registry import BACKENDS
 from harness.common.errors import RackspanError
 from harness.common.paths import claim_block, release_block
-from harness.hosts.host import Host, Process
-from harness.network.link_controller import Links
 from harness.spec import inventory
 from harness.spec.cluster_spec import parse
 from harness.spec.cluster_state import State, load

@@ -12,7 +12,7 @@ from typing import Any
 
 import yaml
 
-from harness.lab.helm import CHART, render
+from harness.distribution.helm import CHART, render
 
 ID = "u1f0mCSBTk6UBl3gqAEYdg"
 

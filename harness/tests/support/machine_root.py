@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from harness.common.errors import RackspanError, environment_error
-from harness.lab.packages import RELEASE, mirror
+from harness.distribution.packages import RELEASE, mirror
 from harness.tests.support.commands import in_background
 
 INCLUDED = "git,ca-certificates"

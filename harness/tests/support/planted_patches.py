@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from harness.common.paths import project_root
-from harness.tests.upstream_tests.custom_builds import diff
+from harness.tests.judge.kafka_tests.custom_builds import diff
 
 
 @dataclass(frozen=True)

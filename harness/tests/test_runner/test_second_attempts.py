@@ -24,7 +24,7 @@ from pathlib import Path
 
 import pytest
 
-from harness.network import link_measurement
+from harness.backends.network import link_measurement
 from harness.tests.support.failing_once import FINAL, RETRIED, fail_command, lose_record, on_first_attempt, time_out
 
 

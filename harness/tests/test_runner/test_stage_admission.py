@@ -8,7 +8,7 @@ from concurrent.futures import CancelledError
 
 import pytest
 
-from harness.benchmark.cpu_usage import CpuTicks
+from harness.common.cpu_usage import CpuTicks
 from harness.common.wait import wait_for
 from harness.test_runner.stage_admission import IDLE, WINDOW_S, Admission, IdleProcessors
 

@@ -17,6 +17,7 @@ from harness.common.errors import Exit, RackspanError
 from harness.common.paths import project_root
 from harness.ducktape_support.session import run_suite
 from harness.ducktape_support.suites import symbols_in
+from harness.judge.kafka_tests.patched_files import classes_for_patches
 from harness.test_runner.changed_files import changed_files
 from harness.test_runner.shards import SHARDS, Shard, named_third
 from harness.test_runner.stage_list import (
@@ -29,7 +30,6 @@ from harness.test_runner.stage_list import (
     suite_of,
 )
 from harness.test_runner.stage_selection import safety_stages, shard_stages
-from harness.upstream_tests.patched_files import classes_for_patches
 
 ALL = [Shard(number) for number in range(1, SHARDS + 1)]
 

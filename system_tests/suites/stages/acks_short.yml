@@ -19,7 +19,7 @@ acks_short:
     - ../../frameworks/spark_test.py  # rack_down_test, with other clients
     - ../../monitoring/alerts_test.py  # harness/tests/distribution/test_alerts.py
     - ../../relay  # RelayClientTest and RelayServerTest, of JUnit
-    - ../../sanity/networks_test.py  # harness/tests/network/test_netns_cluster.py
+    - ../../sanity/networks_test.py  # harness/tests/backends/network/test_netns_cluster.py
     - ../../security/secured_test.py  # harness/tests/tools/test_every_script.py
     - ../../sites/traffic_test.py  # TrafficTest and RelaysTest, of JUnit
     - ../../third_party_clients/duplicates_test.py  # acks/exactly_once_test

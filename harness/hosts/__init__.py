@@ -1,1 +1,0 @@
-"""Hosts behind one interface."""
