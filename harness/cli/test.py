@@ -247,12 +247,12 @@ def _for_changes(
 
 def _prepare(stages: list[str], tests: list[Path], *, full: bool, checks: bool, progress: ConsoleProgress) -> None:
     """Installs and brings up to date what the tests run on; with `checks` also looks at patches and jars."""
-    clients = {ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, *CLIENT_TESTS)
+    clients = {ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, CLIENT_TESTS)
     needs = [*BUILD, NETWORKS, *(CLIENTS if clients else ()), *((SHELLCHECK,) if "shellcheck" in stages else ())]
     of_harness = {"harness", "harness clusters"} & set(stages)
     needs += [*(BACKENDS if of_harness else ()), *((BROWSER,) if "analysis" in stages else ())]
     needs += [FILE_SYSTEMS] if full or SAFETY_STAGES.keys() & stages else []
-    watched = of_harness or {ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, "monitoring")
+    watched = of_harness or {ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, "operations")
     packaged = {"patch tool", COMPILED, CLEAN_ROOT} & set(stages)
     needs += [*((DEBIAN_TESTS,) if packaged else ()), *(DEBIAN_CHECKS if packaged - {"patch tool"} else ())]
     install([*needs, *((PROMETHEUS,) if watched else ())], progress)

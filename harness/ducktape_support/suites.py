@@ -14,7 +14,7 @@ from harness.common.paths import project_root
 from harness.common.validation import read_yaml
 
 _TEST_FILE = re.compile(r"(test_.*|.*_test)\.py")
-CLIENT_TESTS = ("third_party_clients", "frameworks")  # folders of tests that run clients which are built first
+CLIENT_TESTS = "third_party_clients"  # the folder of tests that run clients which are built first
 
 
 def path_in_project(path: str | Path) -> str:
@@ -133,7 +133,7 @@ def symbols_in(suite: str) -> list[str]:
     return [str(test.relative_to(project_root())) for test in sorted(tests)]
 
 
-def include(chosen: Sequence[Path], *folders: str) -> bool:
-    """Checks whether chosen tests are in one of these folders of the system tests, or are a folder that one is in."""
-    wanted = [project_root() / "system_tests" / folder for folder in folders]
-    return any(path.is_relative_to(w) or w.is_relative_to(path) for path in chosen for w in wanted)
+def include(chosen: Sequence[Path], folder: str) -> bool:
+    """Checks whether chosen tests are in this folder of the system tests, or are a folder that it is in."""
+    wanted = project_root() / "system_tests" / folder
+    return any(path.is_relative_to(wanted) or wanted.is_relative_to(path) for path in chosen)

@@ -51,9 +51,9 @@ KAFKA = ("kafka-patch", "gradle", "build.gradle", "settings.gradle")
 HARNESS = ("harness", "campaigns", *KAFKA, "Dockerfile", "compose.yaml")
 ANALYSIS = ("spark_analysis", "harness/input_files", "harness/run_folder", "docs/results")
 CODE = ("harness", "system_tests", "spark_analysis", "kafka-patch/kpatch")
-HARNESS_TESTS = ("harness/tests", "system_tests/tests", "system_tests/labs/tests")
+HARNESS_TESTS = ("harness/tests", "system_tests/lib/tests", "system_tests/labs/tests")
 PATCH_TESTS = "kafka-patch/kpatch/tests"
-_DRILL = "system_tests/sites/drill_test.py"
+_DRILL = "system_tests/rack_outage/sites/drill_test.py"
 _INSTALLATION = "harness/tests/installation"
 _COMMAND = str(project_root() / "rackspan")
 
@@ -143,7 +143,7 @@ def _long_stages(folder: Path) -> list[ListedStage]:
         pytest_stage(COMPILED, KAFKA, reports, PATCH_TESTS, "-m", "slow"),
         pytest_stage(
             CLEAN_ROOT,
-            (*KAFKA, "harness", "system_tests/labs"),
+            (*KAFKA, *CODE),
             reports,
             *HARNESS_TESTS,
             f"--ignore={_INSTALLATION}",

@@ -139,7 +139,7 @@ class RackTest(Test):  # type: ignore[misc]  # ducktape has no types
         return result, "" if error == "OK" else error
 
     def stock_python(self, kafka: KafkaRacks, client: str, name: str, topic: str, **options: Any) -> ClientProducer:
-        """A started stock Python producer (a key of the registry); options: harness/load/third_party_clients/README.md."""
+        """A started stock Python producer (a key of the registry). See harness/load/third_party_clients/README.md."""
         service = ClientProducer(self.test_context, named(client), name, kafka.bootstrap, topic, self.run, **options)
         service.start()
         return service

@@ -1,3 +1,3 @@
 # Quick tests that hold for any correct Kafka broker, stock or Rackspan.
 any_broker:
-  - ../any_broker
+  - ../sanity/any_broker_test.py

@@ -1,4 +1,5 @@
 # Quick: the harness itself, and one test of the plan.
 smoke:
-  - ../sanity
+  - ../sanity/harness_test.py
+  - ../sanity/networks_test.py
   - ../rack_outage/spanning_test.py

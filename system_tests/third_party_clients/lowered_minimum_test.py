@@ -12,10 +12,10 @@ from confluent_kafka import KafkaError, Producer
 
 from harness.common.wait import Pending, wait_for
 from harness.recording.segments import end_offset
-from system_tests.frameworks.lines import TopicLines, differences
 from system_tests.lib import acks
 from system_tests.lib.base import RackTest
 from system_tests.lib.held_follower import SECONDS, HeldFollower, holding
+from system_tests.third_party_clients.lines import TopicLines, differences
 
 APPENDED, REJECTED, BARRIER = "appended", "rejected", "barrier"
 RACKS = "min.insync.racks"

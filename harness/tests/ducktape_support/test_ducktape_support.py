@@ -288,7 +288,7 @@ def loaded(*symbols: Path | str) -> list[Context]:
     return list(tests.load([str(project_root() / symbol) for symbol in symbols]))
 
 
-@pytest.mark.filterwarnings("ignore:The .warn. method is deprecated")  # ducktape passes over system_tests/tests
+@pytest.mark.filterwarnings("ignore:The .warn. method is deprecated")  # ducktape passes over system_tests/lib/tests
 def test_every_entry_of_a_suite_names_a_test() -> None:
     known: set[Path] = set()
     for test in loaded("system_tests"):
@@ -300,7 +300,7 @@ def test_every_entry_of_a_suite_names_a_test() -> None:
             assert [entry for entry in entries if (file.parent / entry).resolve() not in known] == [], file
 
 
-@pytest.mark.filterwarnings("ignore:The .warn. method is deprecated")  # ducktape passes over system_tests/tests
+@pytest.mark.filterwarnings("ignore:The .warn. method is deprecated")  # ducktape passes over system_tests/lib/tests
 @pytest.mark.variant
 def test_the_suites_of_stages_are_read_as_ducktape_reads_them() -> None:
     for file in SUITES.glob("stages/*.yml"):
@@ -318,14 +318,14 @@ def test_the_plan_and_the_smoke_suite_have_their_tests() -> None:
     [
         ("third_party_clients", True),
         ("system_tests/third_party_clients/matrix_test.py::ClientMatrix.test_all_clients", True),
-        ("system_tests/frameworks/spark_test.py", True),
+        ("system_tests/third_party_clients/spark_test.py", True),
         ("system_tests", True),
         ("smoke", False),
         ("system_tests/rack_outage/stock_clients_test.py", False),
     ],
 )
 def test_clients_are_built_for_the_tests_that_run_them(suite: str, clients: bool) -> None:
-    assert include(chosen_tests([suite]), *CLIENT_TESTS) is clients
+    assert include(chosen_tests([suite]), CLIENT_TESTS) is clients
 
 
 def test_a_session_without_tests_is_an_error(tmp_path: Path) -> None:

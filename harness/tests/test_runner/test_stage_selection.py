@@ -119,7 +119,8 @@ def test_bad_options_are_usage_errors(options):
 def test_safety_runs_the_tests_of_recovery_replication_and_failover():
     assert listed("--safety") == set(SAFETY_STAGES)
     files = [file for name in SAFETY_STAGES for file in files_of(name)]
-    assert {Path(file).parts[1] for file in files} == {"recovery", "replication", "failover", "upgrade"}
+    assert {Path(file).parent.name for file in files} == {"recovery", "replication", "upgrade"}
+    assert "system_tests/replication/early_failover_test.py" in files
     assert "system_tests/upgrade/rolling_test.py" in files
 
 

@@ -5,11 +5,15 @@ acks:
     - ../..
   excluded:
     # The folders of the other stages.
-    - ../../failover
     - ../../proposals
     - ../../rack_outage
     - ../../recovery
     - ../../replication
     - ../../upgrade
-left_by_safety:
+left_by_other_stages:
+  - ../../rack_outage/sites
+  - ../../recovery/disks
   - ../../recovery/preferred_leader_test.py
+  - ../../replication/actions
+  - ../../replication/relay
+  - ../../replication/transactions

@@ -1,7 +1,8 @@
 # The stage "failover and upgrade tests" of --safety.
 failover:
   included:
-    - ../../failover
+    - ../../replication/early_failover_test.py
+    - ../../replication/held_failover_test.py
     - ../../upgrade
   excluded:  # racks.yml has them
     - ../../upgrade/formatted_test.py  # rolling_test covers most of it

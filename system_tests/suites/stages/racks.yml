@@ -9,6 +9,7 @@ racks:
     - ../../upgrade/release_test.py
     - ../../upgrade/unversioned_test.py
   excluded:
+    - ../../rack_outage/sites  # acks.yml has it
     # The tests of ../plan.yml.
     - ../../rack_outage/spanning_test.py
     - ../../rack_outage/rack_down_test.py

@@ -1,7 +1,7 @@
 # The stage "selected system tests" of --safety: the most telling test of subjects that are otherwise left to the
 # shards.
 selected:
-  - ../../disks/full_disk_test.py::FullDisk.test_all_disks_fill_up_at_full_load
+  - ../../recovery/disks/full_disk_test.py::FullDisk.test_all_disks_fill_up_at_full_load
   - ../../recovery/preferred_leader_test.py::PreferredLeader.test_elected_on_request
-  - ../../sites/cut_link_test.py::CutLink.test_with_the_controller_in_a_third_location
+  - ../../rack_outage/sites/cut_link_test.py::CutLink.test_with_the_controller_in_a_third_location
   - ../../upgrade/release_test.py::ReleaseUpgrade.test_release_3_is_upgraded_and_starts_again_after_a_crash

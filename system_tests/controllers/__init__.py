@@ -1,1 +1,0 @@
-"""The controller quorum: its members, its conversion and its rescue."""

@@ -1,1 +1,0 @@
-"""Early fencing and the handover from an isolated rack."""

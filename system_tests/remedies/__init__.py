@@ -1,1 +1,0 @@
-"""The remedies that messages, tools and the runbook give, carried out as printed."""
