@@ -108,3 +108,17 @@ def wait_warning(kafka: KafkaRacks, verb: str, kind: str, words: str, code: int)
         return found[0] if found and exit_code == code else Pending(f"{exit_code}: {document.get('warnings')}")
 
     return wait_for(f"{verb} to warn of {kind}", warned, SECONDS, every=3)
+
+
+def outvote(kafka: KafkaRacks, complete: KafkaNode, stale: KafkaNode, emptied: KafkaNode) -> None:
+    """Starts the stale and the emptied voter, which wait for the complete one, and ends that as the warning says."""
+    won = "Completed transition to Leader"
+    elections = len(kafka.logged("controllers", won))
+    stale.start()
+    emptied.start()
+    waits = rf"because the controllers \[{complete.node.id}\] may have"
+    warnings = wait_for(f"{emptied.name} to explain its wait", lambda: kafka.logged(emptied.name, waits), 120, every=1)
+    assert len(kafka.logged("controllers", won)) == elections, "an empty voter has helped a stale one to win"
+    command = re.search(r": (rm \S+) ", warnings[-1])
+    assert command is not None, warnings
+    emptied.host.run(command[1].split())

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import shlex
 from contextlib import suppress
 
-from harness.backends.host import ProcessState
+from harness.backends.host import ProcessState, exports
 from harness.cluster.node import KafkaNode
 from harness.cluster.readiness import NodeFailed
 from harness.common.wait import wait_for
@@ -32,3 +33,10 @@ def start_fails(kafka: KafkaRacks, name: str, reason: str) -> str:
     with suppress(NodeFailed):
         kafka.kafka.start(name, seconds=SECONDS)
     return wait_exit(kafka.node(name), reason)
+
+
+def run_to_its_end(node: KafkaNode) -> tuple[int, str]:
+    """Exit code and output of a broker that is expected to end by itself."""
+    start = shlex.join([node.distribution.script("kafka-server-start.sh"), node.properties_file]) + " 2>&1"
+    done = node.host.shell(exports(node.marker | node.jvm().environment(node.node, node.logs_dir)) + start, seconds=60)
+    return done.code, done.out

@@ -15,8 +15,8 @@ from harness.recording.segment_files import settled_segments
 from system_tests.lib import expect, outages
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.networks import needs_networks
-from system_tests.lib.outages import TWO_RACKS
-from system_tests.replication.streams_test import SECONDS, STREAMS, wait_same_bytes
+from system_tests.lib.outages import SECONDS, TWO_RACKS
+from system_tests.lib.streams import STREAMS, wait_same_bytes
 
 KEYS = 20
 TRANSACTION_RECORDS = 10

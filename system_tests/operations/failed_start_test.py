@@ -15,7 +15,7 @@ from harness.recording.log_files import METADATA
 from system_tests.lib import expect, outages
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.failed_starts import EXITS, start_fails, wait_exit
-from system_tests.recovery.disks.replace_test import format_new_disk
+from system_tests.lib.new_disks import format_new_disk
 from system_tests.upgrade.formatted_test import standby
 
 

@@ -10,8 +10,8 @@ from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.spec.rackspan_level import at_level
 from system_tests.lib import acks, outages, printed, values
 from system_tests.lib.base import RackTest
+from system_tests.lib.new_disks import format_new_disk
 from system_tests.lib.outages import SECONDS, TWO_SITES
-from system_tests.recovery.disks.replace_test import format_new_disk
 
 # Rolled segments stay above the stored recovery point.
 SETTINGS = {**acks.CALM, "log.initial.task.delay.ms": 3_600_000}

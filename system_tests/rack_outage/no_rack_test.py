@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-import shlex
-
-from harness.backends.host import exports
-from harness.cluster.node import KafkaNode
 from harness.common.wait import Pending, wait_for
 from harness.recording.log_errors import Allowed
 from harness.recording.segments import end_offset
 from system_tests.lib import expect
 from system_tests.lib.base import PATIENT, RackTest
+from system_tests.lib.failed_starts import run_to_its_end
 
 OWN = (
     "Invalid value 2 for configuration min.insync.racks: Broker 3 has no broker.rack, so the rack of its replicas "
@@ -75,10 +72,3 @@ class NoRack(RackTest):
             kafka.wait_in_sync("t")
             expect.once_each([sent], self.read(kafka, "t"))
             wait_for("the follower's log", lambda: end_offset(c1, "t") == 20 or Pending("short"), 10)
-
-
-def run_to_its_end(node: KafkaNode) -> tuple[int, str]:
-    """Exit code and output of a broker that is expected to end by itself."""
-    start = shlex.join([node.distribution.script("kafka-server-start.sh"), node.properties_file]) + " 2>&1"
-    done = node.host.shell(exports(node.marker | node.jvm().environment(node.node, node.logs_dir)) + start, seconds=60)
-    return done.code, done.out

@@ -6,11 +6,11 @@ import re
 import shlex
 
 from harness.cluster.node import KafkaNode
-from harness.cluster.storage import meta_properties, random_id
 from harness.recording.log_errors import Allowed
 from system_tests.lib import acks, outages
 from system_tests.lib.base import RackTest
 from system_tests.lib.mounted_disks import set_log_dirs
+from system_tests.lib.new_disks import format_directory
 from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS, TWO_SITES
 from system_tests.lib.writers import Writers
 
@@ -112,11 +112,3 @@ def resize(node: KafkaNode, topic: str, size: str) -> None:
 def delete(node: KafkaNode, patterns: str) -> None:
     """Deletes the files that match shell patterns from the data directory. Raises RackspanError if none does."""
     node.host.run(["sh", "-c", f"cd {shlex.quote(node.data_dir)} && rm -r {patterns}"])
-
-
-def format_directory(node: KafkaNode, path: str) -> None:
-    """Creates an empty log directory with a new id, in place of an existing one."""
-    found = re.search(r"cluster\.id=(\S+)", node.host.read(f"{node.data_dir}/meta.properties"))
-    assert found is not None
-    node.host.run(["rm", "-rf", path])
-    node.host.write(f"{path}/meta.properties", meta_properties(found[1], node.node.id, random_id()))

@@ -11,7 +11,6 @@ from harness.admin.reassignment import lead, reassign
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.recording.metrics import scrape, total
-from harness.recording.segment_files import segments
 from harness.recording.segments import stored
 from harness.spec.cluster_spec import ClusterSpec
 from harness.spec.rackspan_level import FEATURE, at_level
@@ -19,10 +18,10 @@ from system_tests.lib import acks, expect, outages
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS
+from system_tests.lib.streams import STREAMS, wait_same_bytes
 from system_tests.lib.wire import produce_sequence
 from system_tests.lib.writers import Writers
 
-STREAMS = "kafka_server_ReplicaManager_FetchStreamCount"
 READ_AHEADS = "kafka_server_ReplicaManager_ProduceReadAheadsPerSec_total"
 SECONDS = 120.0
 RETAINED_BATCHES = 20
@@ -202,14 +201,3 @@ def offset_of(kafka: KafkaRacks, leader: int, sequence: int) -> int:
         return Pending(error.__name__) if code else (offset,)
 
     return wait_for(f"sequence {sequence} to be acknowledged", acknowledged, SECONDS, at_once=AssertionError)[0]
-
-
-def wait_same_bytes(kafka: KafkaRacks, log: str) -> None:
-    """Asserts that no replica differs from the longest one, and waits until all have its length."""
-
-    def probe() -> bool | Pending:
-        copies = sorted((b"".join(segments(kafka.broker(broker), log)) for broker in (1, 2, 3)), key=len)
-        assert copies[-1] and all(copies[-1].startswith(copy) for copy in copies), f"the replicas of {log} differ"
-        return len(copies[0]) == len(copies[-1]) or Pending(f"sizes {[len(copy) for copy in copies]}")
-
-    wait_for(f"the replicas of {log} to have the same size", probe, SECONDS, at_once=AssertionError)

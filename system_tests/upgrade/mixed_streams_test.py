@@ -5,10 +5,10 @@ from __future__ import annotations
 from system_tests.lib import outages
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.networks import needs_networks
-from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS
+from system_tests.lib.outages import EVERY_ORDER, SECONDS, TWO_RACKS
 from system_tests.lib.releases import FOURTH, needs_release, release
+from system_tests.lib.streams import STREAMS, wait_same_bytes
 from system_tests.lib.writers import Writers
-from system_tests.replication.streams_test import SECONDS, STREAMS, wait_same_bytes
 
 
 class MixedStreams(RackTest):

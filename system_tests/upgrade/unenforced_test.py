@@ -8,7 +8,7 @@ from harness.common.wait import wait_for
 from harness.recording.log_errors import Allowed
 from system_tests.lib import expect
 from system_tests.lib.base import PATIENT, RackTest
-from system_tests.rack_outage.no_rack_test import run_to_its_end
+from system_tests.lib.failed_starts import run_to_its_end
 
 NOTE = f"{MIN_RACKS}=2 in server.properties of node 1 is not enforced, because only the cluster default applies"
 GAUGE = "kafka_server_ReplicaManager_UnenforcedSettingCount"

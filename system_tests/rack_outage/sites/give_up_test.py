@@ -8,10 +8,10 @@ from harness.common.wait import wait_for
 from harness.faults.new_disk import wait_voters_missed
 from system_tests.lib import expect, outages
 from system_tests.lib.base import PATIENT, RackTest
+from system_tests.lib.new_disks import format_new_disk
 from system_tests.lib.outages import SECONDS, TWO_SITES
 from system_tests.lib.site_operator import Operator
 from system_tests.lib.writers import Writers
-from system_tests.recovery.disks.replace_test import format_new_disk
 from system_tests.upgrade.rolling_test import RESTARTS
 
 TOPIC = "orders"

@@ -10,8 +10,8 @@ from harness.ducktape_support.kafka_service import KafkaRacks
 from system_tests.lib import expect, printed
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.kafka_racks import ask
+from system_tests.lib.new_disks import format_new_disk
 from system_tests.lib.outages import SECONDS
-from system_tests.recovery.disks.replace_test import format_new_disk
 
 _REASSIGN = "kafka-reassign-partitions.sh"
 

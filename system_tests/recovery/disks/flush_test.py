@@ -18,8 +18,8 @@ from system_tests.lib.base import RackTest
 from system_tests.lib.mounted_disks import needs_disks
 from system_tests.lib.outages import SECONDS, TWO_RACKS
 from system_tests.lib.transactions import Transactions
+from system_tests.lib.verify import verify, wait_in_sync
 from system_tests.lib.writers import Writers
-from system_tests.recovery.disks.verify_test import verify, wait_in_sync
 
 _FLUSH = ("--alter", "--entity-type", "brokers", "--entity-default", "--add-config", "log.flush.interval.messages=1")
 _ASSIGNMENT = [[1, 2, 3], [2, 3, 1], [3, 1, 2]]

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-
 from harness.cluster.node import KafkaNode
 from harness.cluster.server_properties import AUTO_JOIN
 from harness.common.wait import wait_for
@@ -12,8 +10,10 @@ from harness.faults.new_disk import wait_voters_missed
 from harness.recording.log_errors import Allowed
 from system_tests.lib import acks, backups, expect, outages
 from system_tests.lib.base import RackTest
+from system_tests.lib.controllers import outvote
 from system_tests.lib.failed_starts import LOST_METADATA, start_fails
 from system_tests.lib.kafka_racks import ask
+from system_tests.lib.new_disks import format_new_disk
 from system_tests.lib.outages import TWO_SITES
 from system_tests.upgrade.formatted_test import standby
 from system_tests.upgrade.rolling_test import RESTARTS
@@ -84,28 +84,6 @@ class Replace(RackTest):
 
 def _is_static(kafka: KafkaRacks, verb: str) -> bool:
     return "static-quorum" in [warning["kind"] for warning in ask(kafka, verb)[1]["warnings"]]
-
-
-def format_new_disk(kafka: KafkaRacks, node: KafkaNode) -> None:
-    """Deletes the data of a stopped node and formats its directory with Kafka's tool."""
-    node.host.run(["find", node.data_dir, "-mindepth", "1", "-delete"])
-    cluster = ("--cluster-id", kafka.kafka.state.cluster_id, "--config", node.properties_file)
-    done = node.tool("kafka-storage.sh", "format", *cluster, "--no-initial-controllers", "--ignore-formatted")
-    assert done.code == 0, done
-
-
-def outvote(kafka: KafkaRacks, complete: KafkaNode, stale: KafkaNode, emptied: KafkaNode) -> None:
-    """Starts the stale and the emptied voter, which wait for the complete one, and ends that as the warning says."""
-    won = "Completed transition to Leader"
-    elections = len(kafka.logged("controllers", won))
-    stale.start()
-    emptied.start()
-    waits = rf"because the controllers \[{complete.node.id}\] may have"
-    warnings = wait_for(f"{emptied.name} to explain its wait", lambda: kafka.logged(emptied.name, waits), 120, every=1)
-    assert len(kafka.logged("controllers", won)) == elections, "an empty voter has helped a stale one to win"
-    command = re.search(r": (rm \S+) ", warnings[-1])
-    assert command is not None, warnings
-    emptied.host.run(command[1].split())
 
 
 def use_bootstrap_servers(node: KafkaNode) -> None:

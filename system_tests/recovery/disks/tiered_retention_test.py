@@ -9,7 +9,7 @@ from confluent_kafka import Producer
 
 from harness.common.wait import Pending, pause, wait_for
 from system_tests.lib.base import RackTest
-from system_tests.recovery.disks.tiered_storage_test import tiered_settings
+from system_tests.lib.tiered import tiered_settings
 
 MIB = 1 << 20
 RECORDS, RECORD_BYTES = 60, 100_000

@@ -10,16 +10,15 @@ from harness.admin.reassignment import lead
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.new_disk import disk_replaced
-from harness.judge.kafka_tests.classes import artifacts
 from system_tests.lib import expect, outages
-from system_tests.lib.base import PATIENT, RackTest
+from system_tests.lib.base import RackTest
 from system_tests.lib.bulk import SECONDS, BulkProducer, expect_once_in_order
 from system_tests.lib.outages import TWO_RACKS
+from system_tests.lib.tiered import TIERED, tiered_settings
 
 ASSIGNMENT = [[1, 2, 3], [3, 1, 2]]  # one leader in each rack
 PARTITIONS = list(range(len(ASSIGNMENT)))
 SCOPES: dict[str, dict[str, str]] = {"all": {}, "quorum": {"acks_all_scope": "min.insync.replicas"}}
-TIERED = {"remote_storage_enable": "true", "segment_bytes": 1 << 20, "local_retention_bytes": 1}
 RECORD_BYTES = 4000
 
 
@@ -62,25 +61,6 @@ class TieredStorage(RackTest):
     def _new_disks_in_a_rack(self, kafka: KafkaRacks) -> None:
         with disk_replaced(kafka.kafka, ["a1", "a2"], events=self.run):
             kafka.wait_in_sync("all", {3})
-
-
-def tiered_settings(store: str) -> dict[str, object]:
-    """Broker settings for a remote store in this folder."""
-    (plugin,) = (artifact.file for artifact in artifacts("test") if artifact.name == "kafka-storage")
-    return {
-        **PATIENT,
-        "min.insync.racks": 2,
-        "remote.log.storage.system.enable": "true",
-        "remote.log.storage.manager.class.name": "org.apache.kafka.server.log.remote.storage.LocalTieredStorage",
-        "remote.log.storage.manager.class.path": str(plugin),
-        "remote.log.metadata.manager.listener.name": "PLAINTEXT",
-        "remote.log.manager.task.interval.ms": 1000,
-        "rsm.config.dir": store,
-        "rlmm.config.remote.log.metadata.topic.num.partitions": 3,
-        "log.initial.task.delay.ms": 5000,  # Kafka's first retention check must not overtake its cleaner's start
-        "log.retention.check.interval.ms": 1000,
-        "replica.fetch.stream.min.rtt.ms": 0,
-    }
 
 
 def _restore_leaders(kafka: KafkaRacks) -> None:

@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-import json
 import shutil
 from pathlib import Path
-from typing import Any
 
 from confluent_kafka import Producer
 
-from harness.cluster.cluster_view import view
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.process import nodes_down
@@ -19,6 +16,7 @@ from system_tests.lib import outages
 from system_tests.lib.base import RackTest
 from system_tests.lib.outages import SECONDS, TWO_RACKS
 from system_tests.lib.transactions import Transactions
+from system_tests.lib.verify import verify, wait_in_sync
 from system_tests.recovery.disks.damage import DAMAGES, RECORD_BYTES, RECORDS, SEGMENT_BYTES, Damage
 from system_tests.upgrade.rolling_test import RESTARTS
 
@@ -106,17 +104,3 @@ class Verify(RackTest):
             unchecked = verify(kafka, 3, "--topic", "damaged")["unchecked"]
         wait_in_sync(kafka)
         assert [each["broker"] for each in unchecked] == [3] * len(DAMAGES), unchecked
-
-
-def wait_in_sync(kafka: KafkaRacks) -> None:
-    """Waits until every broker shows full ISRs, because the tool can ask any of them."""
-    brokers = [node.node.endpoint for node in kafka.running()]
-    wait_for("full ISRs", lambda: not any(view([each]).under_replicated for each in brokers), SECONDS, every=0.5)
-
-
-def verify(kafka: KafkaRacks, code: int, *options: str, user: str = "") -> dict[str, Any]:
-    """Returns the document of a run that must end with this exit code."""
-    command = ("kafka-racks.sh", "verify", "-o", "json", *options)
-    done = kafka.as_user(user, *command, seconds=SECONDS) if user else kafka.try_tool(*command, seconds=SECONDS)
-    assert done.code == code, done
-    return dict(json.loads(done.out))

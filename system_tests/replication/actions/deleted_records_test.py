@@ -11,7 +11,7 @@ from system_tests.lib import outages, values
 from system_tests.lib.base import RackTest
 from system_tests.lib.electable_set import is_led
 from system_tests.lib.outages import SECONDS, TWO_RACKS, TWO_SITES
-from system_tests.recovery.disks.tiered_storage_test import TIERED, tiered_settings
+from system_tests.lib.tiered import TIERED, tiered_settings
 
 RECORDS, DELETED = 20, 12
 NO_CHECKPOINT = {"log.flush.start.offset.checkpoint.interval.ms": 3_600_000}

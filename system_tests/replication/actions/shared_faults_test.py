@@ -14,16 +14,10 @@ from harness.faults.process import nodes_down
 from system_tests.lib import networks, outages
 from system_tests.lib.base import RackTest
 from system_tests.lib.outages import SECONDS, TWO_RACKS
+from system_tests.lib.shared_faults import PRODUCERS, SETTINGS, leaders
 from system_tests.lib.writers import Writers
 
 ASSIGNMENT = [[1, 3, 4], [3, 4, 1], [4, 1, 3]]
-PRODUCERS = {"idempotent": ("all", "true"), "retried": ("all", "false"), "leader-only": ("1", "false")}
-# No timeout of Kafka expires, even on a busy machine.
-SETTINGS = {
-    "broker.session.timeout.ms": 120000,
-    "replica.lag.time.max.ms": 120000,
-    "auto.leader.rebalance.enable": False,
-}
 # A busy machine must not pause one broker for as long as the timeout, which would be no false alarm.
 EARLY = {"broker.early.fencing.timeout.ms": 3000}
 SHARED_S = 6.0
@@ -104,8 +98,3 @@ def expect_no_move(kafka: KafkaRacks, writers: Sequence[Writers], name: str, fau
         kafka.wait_in_sync(topic, {node.node.id for node in kafka.running()} - {2}, SECONDS)
     after = leaders(kafka)
     assert after == before, f"leaders moved when {name}: from {before} to {after}"
-
-
-def leaders(kafka: KafkaRacks) -> dict[tuple[str, int], int]:
-    """The leader of each partition."""
-    return {(p.topic, p.partition): p.leader for p in kafka.kafka.view().partitions}

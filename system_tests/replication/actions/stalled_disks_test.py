@@ -12,8 +12,8 @@ from system_tests.lib.base import RackTest
 from system_tests.lib.mounted_disks import mount_brokers, needs_disks, wait_warning
 from system_tests.lib.outages import EVERY_ORDER, SECONDS, TWO_RACKS
 from system_tests.lib.prometheus import Prometheus, needs_prometheus
+from system_tests.lib.shared_faults import PRODUCERS, SETTINGS, leaders
 from system_tests.lib.writers import Writers
-from system_tests.replication.actions.shared_faults_test import PRODUCERS, SETTINGS, leaders
 
 _SETTINGS = SETTINGS | {"broker.session.timeout.ms": 12000}  # A restarted broker may wait for its session to expire.
 # A busy machine must not make a broker silent for this long. A disk is hung after five times that.

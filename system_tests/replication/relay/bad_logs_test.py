@@ -13,8 +13,8 @@ from harness.faults.process import nodes_down
 from harness.recording.log_errors import Allowed
 from system_tests.lib import outages
 from system_tests.lib.outages import SECONDS, TWO_RACKS
+from system_tests.lib.tiered import tiered_settings
 from system_tests.recovery.disks.damage import DAMAGES, RECORD_BYTES, RECORDS, SEGMENT_BYTES
-from system_tests.recovery.disks.tiered_storage_test import tiered_settings
 from system_tests.replication.relay import meters
 from system_tests.replication.relay.trials import ON, RelayTest, Trials, log_bytes, wait_equal, write
 

@@ -18,9 +18,9 @@ from system_tests.lib import outages
 from system_tests.lib.mounted_disks import needs_disks
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import SECONDS
+from system_tests.lib.streams import STREAMS
 from system_tests.replication.relay import meters
 from system_tests.replication.relay.trials import ON, RelayTest, Trials, wait_out_of_sync
-from system_tests.replication.streams_test import STREAMS
 
 LAYOUTS = {2: "a:3,b:2", 3: "a:1,c:2,b:2"}  # by the number of racks; b has the brokers 4 and 5
 ASSIGNMENT = [[1, 2, 3, 4, 5], [3, 1, 2, 4, 5]]

@@ -15,9 +15,9 @@ from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.process import nodes_down
 from system_tests.lib import outages
 from system_tests.lib.mounted_disks import set_log_dirs
+from system_tests.lib.new_disks import format_directory
 from system_tests.lib.outages import SECONDS, TWO_RACKS
 from system_tests.lib.transactions import Transactions
-from system_tests.recovery.log_directories_test import format_directory
 from system_tests.replication.relay import meters
 from system_tests.replication.relay.trials import ON, SECOND_DIRECTORY, RelayTest, Trials, wait_out_of_sync, write
 
