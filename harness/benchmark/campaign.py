@@ -15,8 +15,10 @@ from pydantic import Field, model_validator
 from harness.benchmark import openmessaging, workload
 from harness.benchmark.workload import Workload
 from harness.common.errors import RackspanError, usage_error
-from harness.common.validation import Strict, unknown, validated
+from harness.common.validation import validated
+from harness.input_files.errors import unknown
 from harness.input_files.located import overlaid, place_of
+from harness.input_files.models import Strict
 from harness.spec.cluster_spec import Name
 
 Section = Literal["no-delay", "ordinary", "curves", "transactions", "failover", "price", "relay", "headline"]

@@ -8,7 +8,8 @@ from typing import Any
 from pydantic import Field, ValidationInfo, field_validator, model_validator
 
 from harness.benchmark.modes import Mode
-from harness.benchmark.workload import TopicPlan, Workload
+from harness.benchmark.workload import Workload
+from harness.benchmark.workload_sections import TopicPlan
 from harness.input_files.errors import InvalidValue
 from harness.input_files.values import BOOLEANS
 from harness.spec import kafka_settings

@@ -9,9 +9,9 @@ from pydantic import Field, model_validator
 
 from harness.benchmark.modes import LoadSettings
 from harness.benchmark.scale import MOST_CONSUMERS, MOST_PRODUCERS, MOST_RATE
-from harness.common.validation import Strict
 from harness.input_files.errors import InvalidValue
 from harness.input_files.located import overlaid, place_of
+from harness.input_files.models import Strict
 from harness.input_files.values import Bytes, Kibibytes, Share
 
 _LARGEST_FILE = 64 << 20  # each load client holds the file in its heap

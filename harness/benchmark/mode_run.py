@@ -14,14 +14,14 @@ from confluent_kafka import KafkaException
 from harness.admin.topics import Topics
 from harness.benchmark.changed_settings import buffer_kib
 from harness.benchmark.forecast import schedule_seconds
+from harness.benchmark.modes import Mode
 from harness.benchmark.traffic import Traffic
 from harness.benchmark.tuner import Tuner
-from harness.benchmark.workload import Mode, Workload
+from harness.benchmark.workload import Workload
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError
 from harness.common.jvm_flags import QUICK
-from harness.load.client import LoadClient, wait_consumed
-from harness.load.client import wait_answered as wait_answered
+from harness.load.client import LoadClient, wait_answered, wait_consumed
 from harness.load.command import Produce
 from harness.load.load_clients import LoadClients, priority
 from harness.recording import electable_sets

@@ -7,9 +7,9 @@ from typing import Annotated, Literal
 from pydantic import AfterValidator, Field
 
 from harness.common.errors import RackspanError
-from harness.common.validation import Strict, unknown
 from harness.distribution.locate import KINDS, find
-from harness.input_files.errors import InvalidValue
+from harness.input_files.errors import InvalidValue, unknown
+from harness.input_files.models import Strict
 from harness.spec.cluster_spec import DistributionName, NodeSettings
 from harness.spec.kafka_settings import ProducerSettings, TopicSettings, reject_on_stock
 

@@ -16,9 +16,10 @@ from pydantic import BaseModel, Field
 from harness.benchmark.load_plan import Load
 from harness.benchmark.modes import QUORUM
 from harness.benchmark.scale import MOST_RATE, OPTION, Size
-from harness.benchmark.workload import Blocks
+from harness.benchmark.workload_sections import Blocks
 from harness.common.errors import usage_error
-from harness.common.validation import Strict, validated
+from harness.common.validation import validated
+from harness.input_files.models import Strict
 
 _PAGE = "docs/reference/input-files.md"
 _OWN_KEYS = {"apiVersion", "modes", "parts"}

@@ -8,7 +8,8 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from harness.benchmark.workload import Blocks, Workload
+from harness.benchmark.workload import Workload
+from harness.benchmark.workload_sections import Blocks
 
 # The quantiles (per thousand) that a run is about: of the candidate, or without one of stock.
 PRIMARY = (500, 990)

@@ -20,7 +20,8 @@ from harness.benchmark.plan import fault_first, planned, take_turns, warmups
 from harness.benchmark.stalls import stall_seed, stalled
 from harness.benchmark.tuner import Tuner
 from harness.benchmark.validity import late, reasons, saturated, too_late
-from harness.benchmark.workload import BlockFault, Limits, Ramp, Workload
+from harness.benchmark.workload import Workload
+from harness.benchmark.workload_sections import BlockFault, Limits, Ramp
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.cpu_usage import CpuTicks
 from harness.common.progress import Progress

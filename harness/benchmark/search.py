@@ -10,8 +10,8 @@ from typing import Annotated, Literal
 from pydantic import BeforeValidator, Field, TypeAdapter, ValidationError
 
 from harness.benchmark.modes import LoadSettings
-from harness.common.validation import Strict
 from harness.input_files.errors import InvalidValue
+from harness.input_files.models import Strict
 from harness.input_files.values import Seconds
 
 Settings = Mapping[str, str]

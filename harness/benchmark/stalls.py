@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from signal import SIGCONT, SIGSTOP
 from typing import Any
 
-from harness.benchmark.workload import Stalls
+from harness.benchmark.workload_sections import Stalls
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.node import KafkaNode
 from harness.common.wait import pause

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from harness.benchmark.workload import Limits, Workload
+from harness.benchmark.workload import Workload
+from harness.benchmark.workload_sections import Limits
 
 
 def saturated(limits: Limits, observed: Mapping[str, Any]) -> str:

@@ -11,24 +11,17 @@ from pydantic import Field, ValidationInfo, field_validator, model_validator
 
 from harness.backends.host import Capability
 from harness.backends.registry import BACKENDS
-from harness.benchmark.load_plan import Consumers
-from harness.benchmark.load_plan import Load as Load
-from harness.benchmark.modes import Background as Background
-from harness.benchmark.modes import Mode as Mode
-from harness.benchmark.modes import Role as Role
+from harness.benchmark.load_plan import Consumers, Load
+from harness.benchmark.modes import Mode
 from harness.benchmark.scale import Size
 from harness.benchmark.search import Search
-from harness.benchmark.workload_sections import BlockFault as BlockFault
-from harness.benchmark.workload_sections import Blocks as Blocks
-from harness.benchmark.workload_sections import Limits as Limits
-from harness.benchmark.workload_sections import Ramp as Ramp
-from harness.benchmark.workload_sections import Stalls as Stalls
-from harness.benchmark.workload_sections import TopicPlan as TopicPlan
+from harness.benchmark.workload_sections import BlockFault, Blocks, Limits, Ramp, Stalls, TopicPlan
 from harness.common.errors import environment_error, usage_error
 from harness.common.paths import project_root
-from harness.common.validation import Strict, read_yaml, unknown, validated
-from harness.input_files.errors import InvalidValue
+from harness.common.validation import read_yaml, validated
+from harness.input_files.errors import InvalidValue, unknown
 from harness.input_files.located import overlaid
+from harness.input_files.models import Strict
 from harness.load.command import topic_names
 from harness.spec.cluster_spec import ClusterSpec, Name
 from harness.spec.kafka_settings import reject_on_stock

@@ -8,7 +8,7 @@ from typing import Literal
 from pydantic import Field, field_validator
 
 from harness.benchmark.scale import MOST_PARTITIONS, MOST_PRODUCERS
-from harness.common.validation import Strict
+from harness.input_files.models import Strict
 from harness.input_files.values import Milliseconds, Seconds, Share
 from harness.spec.kafka_settings import TopicSettings
 

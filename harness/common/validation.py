@@ -10,9 +10,6 @@ from pydantic import BaseModel
 from harness.common.errors import usage_error
 from harness.input_files import models, reader
 from harness.input_files.errors import InputError
-from harness.input_files.errors import unknown as unknown
-from harness.input_files.models import Strict as Strict
-from harness.input_files.models import problem as problem
 
 M = TypeVar("M", bound=BaseModel)
 

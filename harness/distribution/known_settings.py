@@ -10,9 +10,8 @@ from functools import cache
 
 from harness.common.errors import environment_error, usage_error
 from harness.common.jvm_flags import QUICK
-from harness.common.only_as_default import ONLY_AS_DEFAULT as ONLY_AS_DEFAULT
-from harness.common.validation import unknown
 from harness.distribution.locate import Distribution
+from harness.input_files.errors import unknown
 
 CLUSTER_WIDE = "cluster-wide"
 _FOR_ONE_LISTENER = "listener.name."

@@ -6,7 +6,7 @@ import json
 import re
 from typing import Any
 
-from harness.cluster.described_degrade import DEGRADE as DEGRADE
+from harness.cluster.described_degrade import DEGRADE
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.run_folder.run_folder import RunFolder
 

@@ -10,7 +10,8 @@ from uuid import UUID
 from kafka.record.default_records import DefaultRecordBatch
 
 from harness.cluster.kafka_cluster import KafkaCluster
-from harness.recording.log_files import METADATA, batches
+from harness.cluster.node import METADATA
+from harness.recording.log_files import batches
 from harness.recording.segment_files import longest_metadata_log, segments
 
 _CREATED = 3  # apiKey of PartitionRecord

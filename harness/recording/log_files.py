@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Literal
 
-from harness.cluster.node import METADATA as METADATA
+from harness.cluster.node import METADATA
 
 Tail = Literal["none", "torn", "zeros"]
 

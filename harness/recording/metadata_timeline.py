@@ -12,11 +12,11 @@ from typing import Any
 import pyarrow as pa
 
 from harness.backends.host import exports
+from harness.cluster.described_degrade import DEGRADE
 from harness.cluster.kafka_cluster import KafkaCluster
-from harness.cluster.node import KafkaNode
+from harness.cluster.node import METADATA, KafkaNode
 from harness.common.errors import RackspanError
-from harness.recording.degrades import DEGRADE, Degrades, record_ledger
-from harness.recording.log_files import METADATA
+from harness.recording.degrades import Degrades, record_ledger
 from harness.recording.segment_files import longest_metadata_log, segment_names
 from harness.run_folder.run_folder import RunFolder, arrow_schema
 from harness.spec.rackspan_level import FEATURE

@@ -7,9 +7,8 @@ import tempfile
 from pathlib import Path
 
 from harness.cluster.kafka_cluster import KafkaCluster
-from harness.cluster.node import KafkaNode
+from harness.cluster.node import METADATA, KafkaNode
 from harness.common.wait import Pending, wait_for
-from harness.recording.log_files import METADATA
 
 
 def segment_names(node: KafkaNode, log: str) -> list[str]:

@@ -23,8 +23,8 @@ from harness.recording.observer import Observer
 from harness.run_folder.run_folder import RunFolder
 from harness.soak.compared_replicas import file_and_compare
 from harness.soak.equal_logs import Cleanup
-from harness.soak.inject import FaultPlace
 from harness.soak.leaders import NeedsOperator
+from harness.soak.place import FaultPlace
 from harness.soak.saturation import ROLLING, Saturation, cleaned_topics, create_cleaned, saturated
 from harness.soak.variants import Variant
 

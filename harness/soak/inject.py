@@ -9,6 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
+from harness.cluster.described_degrade import DEGRADE
 from harness.common.wait import Pending, pause, wait_for
 from harness.faults.disk import disk_full
 from harness.faults.file_system import disk_failed, disk_filled, disk_hung, disk_slowed
@@ -19,13 +20,12 @@ from harness.faults.power import power_cut
 from harness.faults.process import nodes_down
 from harness.faults.rolling import rolling_restart
 from harness.faults.settings import changed
-from harness.recording.degrades import DEGRADE
 from harness.soak.deletions import delete_behind_rack
 from harness.soak.disks import cut_power_twice, is_mounted, known_start_failure_repaired, lose_rack, restore, run_low
 from harness.soak.leaders import wait_for_leaders
 from harness.soak.lost_records import damage_segment, roll_back_last_leader
 from harness.soak.outage import outage
-from harness.soak.place import FaultPlace as FaultPlace
+from harness.soak.place import FaultPlace
 from harness.soak.relay import ENABLE, busiest_relay
 from harness.soak.schedule import OUTAGES, ScheduledFault
 from harness.soak.tombstones import outlast_tombstones

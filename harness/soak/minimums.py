@@ -7,8 +7,8 @@ from time import monotonic
 
 from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
 from harness.cluster.cluster_view import settings
+from harness.cluster.described_degrade import DEGRADE
 from harness.common.wait import Pending, pause, wait_for
-from harness.recording.degrades import DEGRADE
 from harness.soak.place import FaultPlace
 from harness.soak.schedule import MINIMUMS, ScheduledFault
 

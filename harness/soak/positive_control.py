@@ -17,7 +17,8 @@ from harness.faults.power import rack_power_cut
 from harness.load.load_clients import resident_of
 from harness.recording.log_files import Tail
 from harness.soak.cycle import run_cycle
-from harness.soak.inject import FaultPlace, paused_out
+from harness.soak.inject import paused_out
+from harness.soak.place import FaultPlace
 from harness.soak.saturation import Saturation
 
 _TAILS: tuple[Tail, ...] = ("none", "torn", "zeros")

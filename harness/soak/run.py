@@ -23,10 +23,11 @@ from harness.soak.checker_process import CheckerProcess, checker_version
 from harness.soak.compared_replicas import comparisons_in
 from harness.soak.cycle import run_cycle
 from harness.soak.disks import complete_racks, is_mounted, mount_all
-from harness.soak.inject import FaultPlace, act
+from harness.soak.inject import act
 from harness.soak.internal_logs import compare_internal_logs
 from harness.soak.leaders import NeedsOperator
 from harness.soak.parts import carried_on
+from harness.soak.place import FaultPlace
 from harness.soak.relay import ENABLE, RelayCounters, for_relay
 from harness.soak.results import Cycle, Soak, words
 from harness.soak.saturation import BROKER_SETTINGS, Saturation, cleaned_topics

@@ -12,8 +12,9 @@ import yaml
 from pydantic import AfterValidator, BeforeValidator, Field, ValidationInfo, field_validator, model_validator
 
 from harness.common.only_as_default import ONLY_AS_DEFAULT
-from harness.common.validation import Strict, read_yaml, unknown, validated
-from harness.input_files.errors import InvalidValue, quoted
+from harness.common.validation import read_yaml, validated
+from harness.input_files.errors import InvalidValue, quoted, unknown
+from harness.input_files.models import Strict
 from harness.input_files.values import as_text, size
 from harness.spec.inventory import Machine, assign
 from harness.spec.kafka_settings import RACKSPAN_ONLY, BrokerSettings, is_stored, reject_on_stock

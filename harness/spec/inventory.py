@@ -13,8 +13,9 @@ from typing import Any
 from pydantic import Field, field_validator
 
 from harness.common.errors import usage_error
-from harness.common.validation import Strict, read_yaml, validated
+from harness.common.validation import read_yaml, validated
 from harness.input_files.located import overlaid
+from harness.input_files.models import Strict
 from harness.spec.node_names import broker_name, controller_name
 
 ADDRESS = r"[A-Za-z0-9][A-Za-z0-9.:-]*"  # nothing that ssh would take for an option

@@ -14,11 +14,11 @@ from typing import Any, Protocol
 import pyarrow as pa
 
 from harness.admin.topics import Topics
+from harness.cluster.node import METADATA
 from harness.common.progress import Progress
 from harness.load.client import LoadClient
 from harness.load.load_clients import ClientTarget, LoadClients, load_clients
 from harness.load.resident import resident_client
-from harness.recording.log_files import METADATA
 from harness.recording.metadata_timeline import timeline
 from harness.recording.observer import Observer
 from harness.recording.readback import read_back

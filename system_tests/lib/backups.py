@@ -9,9 +9,8 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from harness.backends.host import exports
-from harness.cluster.node import KafkaNode
+from harness.cluster.node import METADATA, KafkaNode
 from harness.common.paths import project_root
-from harness.recording.log_files import METADATA
 
 _PAGE = project_root() / "docs" / "operations" / "backup.md"
 _RESTORE = "Restore the files of a node"

@@ -11,11 +11,10 @@ from pathlib import Path
 from typing import Any
 
 from harness.backends.host import Output, exports
-from harness.cluster.node import KafkaNode
+from harness.cluster.node import METADATA, KafkaNode
 from harness.common.paths import project_root
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
-from harness.recording.log_files import METADATA
 from system_tests.lib.outages import SECONDS
 
 _PAGE = project_root() / "docs" / "operations" / "controllers.md"

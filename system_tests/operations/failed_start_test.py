@@ -8,10 +8,9 @@ import shlex
 
 from ducktape.mark import matrix
 
-from harness.cluster.node import KafkaNode
+from harness.cluster.node import METADATA, KafkaNode
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
-from harness.recording.log_files import METADATA
 from system_tests.lib import expect, outages
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.failed_starts import EXITS, start_fails, wait_exit

@@ -8,10 +8,10 @@ from __future__ import annotations
 import re
 
 from harness.admin.reassignment import lead, reassign
+from harness.cluster.node import METADATA
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import Acks
-from harness.recording.log_files import METADATA
 from harness.recording.segment_files import segments
 from harness.recording.segments import parse
 from system_tests.lib import acks, backups, expect, outages, transactions, wire

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from harness.cluster.node import KafkaNode
+from harness.cluster.node import METADATA, KafkaNode
 from harness.cluster.server_properties import AUTO_JOIN
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import Acks
 from harness.recording.log_errors import Allowed
-from harness.recording.log_files import METADATA
 from system_tests.lib import acks, backups, controllers, expect, outages
 from system_tests.lib.base import RackTest
 from system_tests.lib.failed_starts import EXITS, LOST_METADATA, start_fails, wait_exit

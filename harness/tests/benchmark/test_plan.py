@@ -14,7 +14,7 @@ from harness.benchmark.earlier_runs import earlier_runs
 from harness.benchmark.plan import fault_first, order, planned, take_turns
 from harness.benchmark.run import run_bench
 from harness.benchmark.stalls import due, stall_seed
-from harness.benchmark.workload import Blocks, Stalls
+from harness.benchmark.workload_sections import Blocks, Stalls
 from harness.common.errors import RackspanError
 from harness.run_folder.run_folder import RunFolder
 from harness.tests.benchmark.test_workload import GOOD, made

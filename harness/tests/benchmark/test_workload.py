@@ -12,7 +12,8 @@ from harness.benchmark import workload
 from harness.benchmark.mode_run import producers
 from harness.benchmark.run import beyond, cluster_spec
 from harness.benchmark.validity import late, reasons, saturated
-from harness.benchmark.workload import Ramp, Workload
+from harness.benchmark.workload import Workload
+from harness.benchmark.workload_sections import Ramp
 from harness.cli.run import comparisons
 from harness.common.errors import RackspanError
 from harness.distribution.locate import find

@@ -11,10 +11,11 @@ from kafka.record import MemoryRecordsBuilder
 
 from harness.admin.topics import Topics
 from harness.cluster.kafka_cluster import KafkaCluster
+from harness.cluster.node import METADATA
 from harness.common.errors import RackspanError
 from harness.faults.power import DISK_STATE, lose_unflushed, power_cut
 from harness.recording import payload
-from harness.recording.log_files import METADATA, Cut, Loss, batches, loss, recovery_points
+from harness.recording.log_files import Cut, Loss, batches, loss, recovery_points
 from harness.recording.segments import stored
 from harness.run_folder.run_folder import RunFolder, read_events
 from harness.tests.conftest import small

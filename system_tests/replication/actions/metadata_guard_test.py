@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from ducktape.mark import matrix
 
-from harness.cluster.node import KafkaNode
+from harness.cluster.node import METADATA, KafkaNode
 from harness.common.wait import wait_for
-from harness.recording.log_files import METADATA
 from harness.recording.segment_files import segments
 from harness.spec.topology import CONTROLLER_PORT
 from system_tests.lib import backups, expect, outages
