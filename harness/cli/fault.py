@@ -153,13 +153,6 @@ def disconnect(targets: TargetsArgument, cluster: ClusterOption = None) -> None:
     _show(here.links)
 
 
-@fault.command("unplug", cls=help_format.Command, rich_help_panel=NETWORK, hidden=True)
-def unplug(targets: TargetsArgument, cluster: ClusterOption = None) -> None:
-    """Deprecated name of `rackspan fault disconnect`."""
-    err.print("warning: `fault unplug` is deprecated; use `fault disconnect`", markup=False)
-    disconnect(targets, cluster)
-
-
 @_verb("power-cut", MACHINES)
 def power_cut(
     targets: TargetsArgument,

@@ -56,13 +56,6 @@ def _matches(path: Path) -> list[Path]:
     return [path] if path.exists() else sorted(map(Path, glob.glob(str(path))))  # noqa: PTH207  # may be absolute
 
 
-def ducktape_symbols(path: str | Path) -> list[str]:
-    """What to pass to plain ducktape for a path. It skips folders without __init__.py, so their files are listed."""
-    symbol = path_in_project(path)
-    is_own_folder = Path(symbol).is_absolute() and Path(symbol).is_dir()
-    return [str(file) for file in files_with_tests(Path(symbol))] if is_own_folder else [symbol]
-
-
 def files_with_tests(path: Path) -> list[Path]:
     """The test files below a folder or matching a pattern, or the path itself if it is a Python file or a suite."""
     if path.is_file():

@@ -20,8 +20,7 @@ from harness.common.errors import Exit, RackspanError, usage_error
 from harness.common.paths import project_root
 from system_tests.third_party_clients.outcomes import OWN_RETRIES, ClientResult
 
-_REPORT = "docs/results/counts/clients/report.md"
-PAGE = project_root() / _REPORT
+PAGE = project_root() / "docs/results/counts/clients/report.md"
 MATRIX, DEFAULTS, MAPPING = "matrix.json", "defaults.json", "mapping.json"
 COLUMNS = {
     MATRIX: ("outage that ends", "outage that stays", "topic that requires too much", "metadata", "reads"),
@@ -68,7 +67,6 @@ def one_run(data: Data) -> str:
 
 def check(file: Path, document: Path) -> None:
     """Raises AssertionError if the document differs from this run."""
-    document = _with_tables(document)
     data = json.loads(file.read_text(encoding="utf-8"))
     said = _between(document.read_text(encoding="utf-8"), file.name)[1].splitlines()
     ran = {c["key"] for c in data["clients"] if not c["skip_reason"]}
@@ -91,7 +89,7 @@ def main() -> int:
     parser.add_argument("results", type=Path)
     parser.add_argument("document", type=Path)
     options = parser.parse_args()
-    document = _with_tables(options.document)
+    document = options.document
     try:
         text = document.read_text(encoding="utf-8")
         found = {kind: _newest(options.results, kind) for kind in COLUMNS}
@@ -107,22 +105,10 @@ def main() -> int:
                 text = fill(text, kind, render(kind, data))
                 text = fill(text, ONE_RUN, one_run(data)) if kind == MATRIX else text
         write_aside(document, text)
-        if document != options.document:
-            print(f"the tables of {options.document} have moved; wrote {document}", file=sys.stderr)
     except RackspanError as e:
         print(e, file=sys.stderr)
         return int(e.code)
     return int(Exit.OK)
-
-
-def _with_tables(document: Path) -> Path:
-    """The document, or the report of the same checkout for the page that had the tables up to 4.3.1-2."""
-    page = document.resolve()
-    if page.match("docs/reference/clients.md") and (report := page.parents[2] / _REPORT).is_file():
-        text = page.read_text(encoding="utf-8")
-        if not any(f"<!-- {kind} -->" in text for kind in COLUMNS):
-            return report
-    return document
 
 
 def _newest(folder: Path, name: str) -> Path | None:

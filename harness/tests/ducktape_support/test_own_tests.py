@@ -6,7 +6,7 @@ import pytest
 
 from harness.common.errors import RackspanError
 from harness.ducktape_support.session import run_suite
-from harness.ducktape_support.suites import chosen_tests, ducktape_symbols
+from harness.ducktape_support.suites import chosen_tests
 
 TESTS = """
 from ducktape.tests.test import Test
@@ -92,4 +92,3 @@ def test_a_suite_may_exclude_a_test_that_is_gone(tmp_path, home):
 
 def test_the_files_of_a_folder_are_listed_for_plain_ducktape(tmp_path):
     (tmp_path / "own_test.py").write_text(PASSING)
-    assert ducktape_symbols(tmp_path) == [str(tmp_path / "own_test.py")]

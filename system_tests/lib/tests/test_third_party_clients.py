@@ -237,21 +237,15 @@ def test_a_document_that_says_something_else_is_noticed(tmp_path: Path) -> None:
         table.fill("text", table.MATRIX, rendered)
 
 
-@pytest.mark.parametrize("has_tables", [False, True])
-def test_the_former_page_can_still_be_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_tables: bool) -> None:
-    former, report = Path("docs/reference/clients.md"), table.PAGE.relative_to(project_root())
-    texts = {former: (project_root() / (report if has_tables else former)).read_text(), report: table.PAGE.read_text()}
-    monkeypatch.chdir(tmp_path)
-    for page, text in texts.items():
-        page.parent.mkdir(parents=True)
-        page.write_text(text)
+def test_the_command_writes_the_tables_of_a_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    page = tmp_path / "report.md"
+    page.write_text(table.PAGE.read_text())
     table.write(tmp_path / table.MATRIX, [result()])
     with pytest.raises(AssertionError, match="does not have these lines"):
-        table.check(tmp_path / table.MATRIX, former)
-    monkeypatch.setattr("sys.argv", ["table", str(tmp_path), str(former)])
+        table.check(tmp_path / table.MATRIX, page)
+    monkeypatch.setattr("sys.argv", ["table", str(tmp_path), str(page)])
     assert table.main() == 0
-    assert [page for page, text in texts.items() if page.read_text() != text] == [former if has_tables else report]
-    table.check(tmp_path / table.MATRIX, former)
+    table.check(tmp_path / table.MATRIX, page)
 
 
 def test_the_page_has_a_line_for_every_client_in_each_table() -> None:

@@ -144,10 +144,6 @@ class Drill(RackTest):
         self.expect_in_ledger(alone)
         return result | {"records in one site": len(alone)}
 
-    def try_third_controller(self) -> bool:
-        """`try_controller` for the third controller, under its released name."""
-        return self.try_controller("w")
-
     def try_controller(self, rack: str) -> bool:
         """Checks whether the controller of this rack is active, and otherwise causes an election."""
         (active,) = self.kafka.kafka.select("controller")

@@ -176,8 +176,8 @@ def test_verbs_of_the_command_on_racks_with_links(cluster: KafkaCluster) -> None
     active = {a["what"] for a in listed["active"]}
     assert {"c1 is cut off from other racks", "a1 has 1gbit each way", "b1 has 10mbit each way"} <= active
     assert "a1 is slower" not in " ".join(active)
-    done = rackspan("fault", "unplug", "c1", home=home)
-    assert "disconnected: c1" in done.stdout and "use `fault disconnect`" in done.stderr, done
+    done = rackspan("fault", "disconnect", "c1", home=home)
+    assert "disconnected: c1" in done.stdout, done
     healed = rackspan("fault", "heal", home=home)
     assert healed.returncode == 0 and "healed: a to b is cut" in healed.stderr
     cluster.wait_ready(seconds=60)
