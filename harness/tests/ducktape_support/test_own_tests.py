@@ -88,7 +88,3 @@ def test_a_suite_may_exclude_a_test_that_is_gone(tmp_path, home):
     (tmp_path / "suite.yml").write_text("mine: {included: [.], excluded: [excluded_test.py, gone_test.py]}\n")
     result = run_suite([tmp_path / "suite.yml"], tmp_path / "results")
     assert [outcome.symbol for outcome in result.outcomes] == [f"{tmp_path}/kept_test.py::Own.test_it"]
-
-
-def test_the_files_of_a_folder_are_listed_for_plain_ducktape(tmp_path):
-    (tmp_path / "own_test.py").write_text(PASSING)
