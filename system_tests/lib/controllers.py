@@ -75,6 +75,12 @@ def copy_metadata(source: KafkaNode, target: KafkaNode, name: str = "copy") -> s
     return copy
 
 
+def standby(kafka: KafkaRacks) -> list[str]:
+    """The controllers that are not active, by name."""
+    active = kafka.kafka.select("controller")[0].name
+    return [n.name for n in kafka.kafka.select("controllers") if n.name != active]
+
+
 def voters(kafka: KafkaRacks) -> dict[int, dict[str, Any]]:
     """The current voters by id, each with its `directoryId` and `endpoints`."""
     (listed,) = re.findall(r"^CurrentVoters:\s*(.*)$", run(kafka, kafka.node("a1"), "describe --status"), re.M)

@@ -9,8 +9,8 @@ from harness.ducktape_support.kafka_service import KafkaRacks
 from system_tests.lib import backups, outages, values
 from system_tests.lib.base import RackTest
 from system_tests.lib.outages import SECONDS
+from system_tests.lib.upgrades import RESTARTS
 from system_tests.lib.verify import wait_in_sync
-from system_tests.upgrade.rolling_test import RESTARTS
 
 _KEY = "the-deleted-key"
 _CHECKPOINT = "cleaner-offset-checkpoint"

@@ -13,9 +13,9 @@ from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from system_tests.lib import expect, outages
 from system_tests.lib.base import PATIENT, RackTest
+from system_tests.lib.controllers import standby
 from system_tests.lib.failed_starts import EXITS, start_fails, wait_exit
 from system_tests.lib.new_disks import format_new_disk
-from system_tests.upgrade.formatted_test import standby
 
 
 class FailedStart(RackTest):

@@ -16,12 +16,11 @@ from harness.recording.segment_files import segments
 from harness.recording.segments import parse
 from system_tests.lib import acks, backups, expect, outages, transactions, wire
 from system_tests.lib.base import RackTest
-from system_tests.lib.controllers import outvote
+from system_tests.lib.controllers import outvote, standby
 from system_tests.lib.failed_starts import EXITS, LOST_METADATA, start_fails
 from system_tests.lib.new_disks import format_new_disk
 from system_tests.lib.outages import SECONDS, TWO_SITES
 from system_tests.lib.verify import verify
-from system_tests.upgrade.formatted_test import standby
 
 _ASSIGNMENT = [[1, 2], [2, 1]]
 _LOST_EPOCHS = 6

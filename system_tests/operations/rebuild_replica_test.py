@@ -18,9 +18,9 @@ from harness.spec.profiles import TIMEOUTS_ONLY
 from system_tests.lib import expect, outages, values
 from system_tests.lib.base import RackTest
 from system_tests.lib.outages import SECONDS, TWO_RACKS
+from system_tests.lib.upgrades import RESTARTS
 from system_tests.lib.verify import verify, wait_in_sync
 from system_tests.recovery.disks.damage import lose_batch
-from system_tests.upgrade.rolling_test import RESTARTS
 
 _Record = tuple[bytes | None, bytes | None]
 

@@ -7,8 +7,8 @@ from harness.faults.process import nodes_down
 from system_tests.lib import expect, outages, printed
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.outages import SECONDS, TWO_RACKS
+from system_tests.lib.upgrades import level
 from system_tests.lib.writers import Writers
-from system_tests.upgrade.level_test import level
 
 RACKS = "kafka-racks.sh"
 UNCLEAN = "unclean.leader.election.enable"

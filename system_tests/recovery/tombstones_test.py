@@ -7,7 +7,7 @@ from harness.recording.segment_files import settled_segments
 from harness.soak.missed_deletions import MissedDeletions
 from system_tests.lib import outages
 from system_tests.lib.base import RackTest
-from system_tests.upgrade.rolling_test import RESTARTS
+from system_tests.lib.upgrades import RESTARTS
 
 # The last marker of a producer stays until its id has expired.
 _SETTINGS = {

@@ -10,8 +10,9 @@ from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.recording.log_errors import Allowed
 from system_tests.lib import expect
 from system_tests.lib.base import PATIENT, RackTest
+from system_tests.lib.controllers import standby
 from system_tests.lib.kafka_racks import TO_STOCK
-from system_tests.upgrade.rolling_test import RESTARTS, roll
+from system_tests.lib.upgrades import RESTARTS, roll
 
 TOO_EARLY = Allowed(
     r"Encountered fatal fault: |[Ff]atal error |Exiting Kafka due to fatal exception|"
@@ -46,12 +47,6 @@ class Formatted(RackTest):
             for acks in sent:
                 expect.all_acknowledged(acks, 20)
             expect.once_each(sent, self.read(kafka, "orders"))
-
-
-def standby(kafka: KafkaRacks) -> list[str]:
-    """The controllers that are not active, by name."""
-    active = kafka.kafka.select("controller")[0].name
-    return [n.name for n in kafka.kafka.select("controllers") if n.name != active]
 
 
 def ends_as_stock(kafka: KafkaRacks, name: str) -> None:

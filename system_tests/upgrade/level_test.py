@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import re
-
 from harness.admin.topics import MIN_RACKS
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.spec.rackspan_level import FEATURE
 from system_tests.lib import acks, expect
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.kafka_racks import TO_STOCK
+from system_tests.lib.upgrades import level
 
 
 class Level(RackTest):
@@ -72,11 +71,3 @@ class Level(RackTest):
         kafka.tool(*TO_STOCK, "--remove")
         assert level(kafka) == 0
         expect.once_each([sent], self.read(kafka, "orders"))
-
-
-def level(kafka: KafkaRacks) -> int:
-    """The finalized level of the feature, as an operator sees it."""
-    described = kafka.tool("kafka-features.sh", "describe")
-    found = re.search(rf"Feature: {FEATURE}\s.*FinalizedVersionLevel: (\d+)", described)
-    assert found, described
-    return int(found.group(1))

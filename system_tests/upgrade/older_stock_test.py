@@ -8,7 +8,7 @@ from system_tests.lib.base import RackTest
 from system_tests.lib.bulk import BulkProducer, expect_once_in_order
 from system_tests.lib.outages import EVERY_ORDER
 from system_tests.lib.releases import older_stock
-from system_tests.upgrade.rolling_test import FEATURES, NODES, RATE, roll
+from system_tests.lib.upgrades import FEATURES, NODES, RATE, roll
 
 RACKS = "a:1,b:1,c:1"
 TOPICS = ("orders", "copies", "bulk")

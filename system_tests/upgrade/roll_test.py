@@ -17,8 +17,8 @@ from harness.distribution.locate import find
 from harness.ducktape_support.kafka_service import KafkaRacks
 from system_tests.lib import permissions
 from system_tests.lib.base import PATIENT, RackTest
+from system_tests.lib.upgrades import RESTARTS
 from system_tests.lib.writers import Writers
-from system_tests.upgrade.rolling_test import RESTARTS
 
 SECONDS = 600.0
 RACKS = {"a1": "a", "a2": "a", "b1": "b", "c1": "c"}

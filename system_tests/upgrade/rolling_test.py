@@ -6,25 +6,12 @@ from harness.admin.topics import MIN_RACKS, Topics
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import Acks
 from harness.faults.power import power_cut
-from harness.recording.log_errors import Allowed
 from system_tests.lib import acks, expect, networks
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.kafka_racks import TO_STOCK
+from system_tests.lib.upgrades import FEATURES, NODES, RATE, RESTARTS, roll
 
-NODES = ("a1", "b1", "c1", "ctrl-1")  # the controller last: until then the setting is unknown to everybody
-RATE = 20.0  # records per second; the job copies nearly each in a transaction of its own
-FEATURES = "kafka-features.sh"
 RAISE = ("upgrade", "--feature", "rackspan.version=2")
-
-# What stock nodes log as well when nodes restart one by one.
-RESTARTS = (
-    expect.OVERTAKEN,
-    Allowed(
-        r"ControllerApis nodeId=\d+\] Unexpected error handling request RequestHeader\(apiKey="
-        r"(BROKER_HEARTBEAT|BROKER_REGISTRATION|ALTER_PARTITION|ALLOCATE_PRODUCER_IDS)",
-        "the only controller has started and is not active yet: brokers get that answer, and try again",
-    ),
-)
 
 
 class RollingUpgrade(RackTest):
@@ -136,10 +123,3 @@ def refused_before_its_time(topics: Topics) -> None:
     """Brokers are ours, the controller is not: it says that it does not know the setting."""
     said = expect.refusal(lambda: topics.set("orders", MIN_RACKS, 2))
     assert f"Unknown topic config name: {MIN_RACKS}" in said, said
-
-
-def roll(kafka: KafkaRacks, name: str, distribution: str) -> None:
-    """Restarts one node with another distribution, and waits until every replica is in sync again."""
-    kafka.kafka.stop(name)
-    kafka.kafka.start(name, distribution=distribution)
-    kafka.kafka.wait_in_sync()

@@ -31,8 +31,8 @@ from system_tests.lib.base import RackTest
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import SECONDS, TWO_RACKS
 from system_tests.lib.site_operator import ASSIGNMENT, Operator, wait_leaders
+from system_tests.lib.upgrades import RESTARTS
 from system_tests.lib.writers import Writers
-from system_tests.upgrade.rolling_test import RESTARTS
 
 SELECTED, COPIES, STRICT = "orders", "order-copies", "payments"
 OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"

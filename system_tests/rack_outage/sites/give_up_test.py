@@ -11,8 +11,8 @@ from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.new_disks import format_new_disk
 from system_tests.lib.outages import SECONDS, TWO_SITES
 from system_tests.lib.site_operator import Operator
+from system_tests.lib.upgrades import RESTARTS
 from system_tests.lib.writers import Writers
-from system_tests.upgrade.rolling_test import RESTARTS
 
 TOPIC = "orders"
 THROTTLED = "follower.replication.throttled.replicas"

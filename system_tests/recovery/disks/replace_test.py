@@ -10,13 +10,12 @@ from harness.faults.new_disk import wait_voters_missed
 from harness.recording.log_errors import Allowed
 from system_tests.lib import acks, backups, expect, outages
 from system_tests.lib.base import RackTest
-from system_tests.lib.controllers import outvote
+from system_tests.lib.controllers import outvote, standby
 from system_tests.lib.failed_starts import LOST_METADATA, start_fails
 from system_tests.lib.kafka_racks import ask
 from system_tests.lib.new_disks import format_new_disk
 from system_tests.lib.outages import TWO_SITES
-from system_tests.upgrade.formatted_test import standby
-from system_tests.upgrade.rolling_test import RESTARTS
+from system_tests.lib.upgrades import RESTARTS
 
 _RACKS = "a:1,b:1,c:0"
 _STATIC = {"kraft.version": 0}

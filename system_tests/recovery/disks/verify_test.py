@@ -16,9 +16,9 @@ from system_tests.lib import outages
 from system_tests.lib.base import RackTest
 from system_tests.lib.outages import SECONDS, TWO_RACKS
 from system_tests.lib.transactions import Transactions
+from system_tests.lib.upgrades import RESTARTS
 from system_tests.lib.verify import verify, wait_in_sync
 from system_tests.recovery.disks.damage import DAMAGES, RECORD_BYTES, RECORDS, SEGMENT_BYTES, Damage
-from system_tests.upgrade.rolling_test import RESTARTS
 
 _USER = "verifier"
 _BAD = 2
