@@ -176,7 +176,7 @@ public final class SimulatedRelay {
 
         @Override
         public long relayLogEnd(PartitionId partition, int follower) {
-            boolean mayRelay = host.relaysTopic() && host.partition().quorumGates().earlyRemoval().keepsUp(follower);
+            boolean mayRelay = host.relaysTopic() && host.partition().earlyRemoval().keepsUp(follower);
             return mayRelay ? logEnd(partition, follower) : NONE;
         }
 

@@ -87,7 +87,7 @@ final class EarlyRemovalKnockout {
     }
 
     private static Object[] followers(HostedReplica leader) {
-        return (Object[]) get(leader.partition().quorumGates().earlyRemoval(), "followers");
+        return (Object[]) get(leader.partition().earlyRemoval(), "followers");
     }
 
     private static Object get(Object of, String name) {

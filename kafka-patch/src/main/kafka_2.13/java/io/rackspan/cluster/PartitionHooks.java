@@ -59,11 +59,12 @@ public final class PartitionHooks {
         this.time = time;
         this.racks = racks;
         this.quorum = quorum;
-        this.gates = new QuorumGates(racks, leadership, readLock, quorum, time, ElectableSetListener.of(listener),
-            StallWatch.of(listener),
+        this.electable =
+            new ElectableGate(racks, leadership, quorum, time::milliseconds, ElectableSetListener.of(listener));
+        ElrGate elr = new ElrGate(racks, leadership);
+        this.earlyRemoval = new EarlyRemovalGate(racks, quorum, electable, elr, StallWatch.of(listener), time,
             new EarlyRemovalGate.Host(internals.isCaughtUp(), partition::isAddingReplica, this::replaceStalled));
-        this.electable = gates.electable();
-        this.earlyRemoval = gates.earlyRemoval();
+        this.gates = new QuorumGates(racks, readLock, quorum, electable, elr, earlyRemoval::deferRejection);
         this.exemptions = new ThrottleExemptions(metadata, partition.replicaLagTimeMaxMs(), time);
         this.doubt = new LeaderDoubt(partition, metadata, StallWatch.of(listener), time);
         this.fullFollowers = new FullFollowers(partition, racks);

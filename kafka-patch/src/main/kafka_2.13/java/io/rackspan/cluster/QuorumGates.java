@@ -15,6 +15,7 @@ import io.rackspan.protocol.Electable;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.Lock;
+import java.util.function.UnaryOperator;
 
 import scala.Tuple2;
 
@@ -31,28 +32,21 @@ public final class QuorumGates {
     private final AckQuorum quorum;
     private final ElectableGate electable;
     private final ElrGate elr;
-    private final EarlyRemovalGate earlyRemoval;
+    private final UnaryOperator<Tuple2<Object, Errors>> deferRejection;
 
-    /** @param readLock the partition's read lock */
-    public QuorumGates(RackGates racks, Leadership partition, Lock readLock, AckQuorum quorum) {
-        this(racks, partition, readLock, quorum, Time.SYSTEM, () -> { });
-    }
-
-    /** @param changed runs when another electable set that this broker has proposed is in force */
-    public QuorumGates(RackGates racks, Leadership partition, Lock readLock, AckQuorum quorum, Time time, Runnable changed) {
-        this(racks, partition, readLock, quorum, time, changed, null, null);
-    }
-
-    /** @param watch null in Kafka's own tests; {@code host} is not used then */
-    public QuorumGates(RackGates racks, Leadership partition, Lock readLock, AckQuorum quorum, Time time, Runnable changed, StallWatch watch,
-                       EarlyRemovalGate.Host host) {
+    /**
+     * @param readLock       the partition's read lock
+     * @param deferRejection may let a rejected request wait on; it is called with that lock
+     */
+    public QuorumGates(RackGates racks, Lock readLock, AckQuorum quorum, ElectableGate electable, ElrGate elr,
+                       UnaryOperator<Tuple2<Object, Errors>> deferRejection) {
         this.racks = racks;
-        this.partition = partition;
+        this.partition = racks.partition();
         this.readLock = readLock;
         this.quorum = quorum;
-        this.electable = new ElectableGate(racks, partition, quorum, time::milliseconds, changed);
-        this.elr = new ElrGate(racks, partition);
-        this.earlyRemoval = new EarlyRemovalGate(racks, quorum, electable, elr, watch, time, host);
+        this.electable = electable;
+        this.elr = elr;
+        this.deferRejection = deferRejection;
     }
 
     /** Adds the gauges of the partition; returns this. */
@@ -82,10 +76,6 @@ public final class QuorumGates {
     /** The eligible leader replicas of this partition. */
     public ElrGate elr() {
         return elr;
-    }
-
-    public EarlyRemovalGate earlyRemoval() {
-        return earlyRemoval;
     }
 
     /** The log, if this broker leads the partition; else null. */
@@ -140,7 +130,7 @@ public final class QuorumGates {
             int minReplicas = partition.minReplicas(log);
             Errors error = state.isr().size() < minReplicas ? Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND : racks.checkAfterAppend(AppendOrigin.CLIENT);
             boolean reached = error == Errors.NONE && (log.highWatermark() >= requiredOffset || isReached(waiter, requiredOffset, state, minReplicas));
-            return earlyRemoval.deferRejection(new Tuple2<>(reached, error));
+            return deferRejection.apply(new Tuple2<>(reached, error));
         } finally {
             readLock.unlock();
         }

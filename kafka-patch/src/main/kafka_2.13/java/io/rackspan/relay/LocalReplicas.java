@@ -37,7 +37,7 @@ record LocalReplicas(ReplicaManager replicas) implements References.Followers {
     @Override
     public long relayLogEnd(PartitionId id, int follower) {
         Partition partition = partition(id);
-        boolean mayRelay = partition != null && partition.quorumGates().earlyRemoval().keepsUp(follower) &&
+        boolean mayRelay = partition != null && partition.earlyRemoval().keepsUp(follower) &&
             !partition.isFollowerFull(follower) &&
             RackRules.of(replicas.metadataCache()).applies(Rule.RELAY, partition.topic());
         return mayRelay ? logEnd(partition, follower) : NONE;
