@@ -4,10 +4,6 @@ package io.rackspan.config;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.server.config.DynamicBrokerConfig;
 
-import io.rackspan.common.DynamicSettings;
-import io.rackspan.common.FailoverConfigs;
-import io.rackspan.common.FailoverSettings;
-
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

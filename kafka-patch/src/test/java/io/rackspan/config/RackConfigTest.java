@@ -5,8 +5,8 @@ import kafka.server.ControllerConfigurationValidator;
 import kafka.server.KafkaConfig;
 
 import io.rackspan.metadata.BrokerRacks;
-import io.rackspan.metadata.RackConfigCheck;
-import io.rackspan.metadata.RackSupplyWarning;
+import io.rackspan.metadata.settings.RackConfigCheck;
+import io.rackspan.metadata.settings.RackSupplyWarning;
 
 import org.apache.kafka.common.DirectoryId;
 import org.apache.kafka.common.Uuid;

@@ -14,7 +14,7 @@ import org.apache.kafka.image.MetadataProvenance;
 import org.apache.kafka.metadata.BrokerState;
 import org.apache.kafka.server.util.MockTime;
 
-import io.rackspan.common.FailoverSettings;
+import io.rackspan.config.FailoverSettings;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@ package io.rackspan.contact;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.metadata.BrokerState;
 
-import io.rackspan.common.FailoverSettings;
+import io.rackspan.config.FailoverSettings;
 
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;

@@ -7,10 +7,10 @@ import org.apache.kafka.common.metadata.PartitionChangeRecord;
 import org.apache.kafka.server.common.TopicIdPartition;
 
 import io.rackspan.common.Deletion;
-import io.rackspan.metadata.DeletedRecords;
-import io.rackspan.metadata.DeletionReports;
-import io.rackspan.metadata.LogReport.Epoch;
-import io.rackspan.metadata.RecoveryState;
+import io.rackspan.metadata.recovery.DeletedRecords;
+import io.rackspan.metadata.recovery.DeletionReports;
+import io.rackspan.metadata.recovery.LogReport.Epoch;
+import io.rackspan.metadata.recovery.RecoveryState;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -6,9 +6,8 @@ import org.apache.kafka.common.message.AlterPartitionRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.controller.ControllerFixture;
 
+import io.rackspan.metadata.recovery.LogReport;
 import io.rackspan.protocol.Electable;
-
-import io.rackspan.metadata.LogReport;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -7,8 +7,8 @@ import org.apache.kafka.controller.ControllerFixture;
 import org.apache.kafka.controller.LevelRequests;
 import org.apache.kafka.test.TestUtils;
 
-import io.rackspan.metadata.BrokerUsage;
-import io.rackspan.metadata.LevelObstacles;
+import io.rackspan.metadata.level.BrokerUsage;
+import io.rackspan.metadata.level.LevelObstacles;
 
 import org.junit.jupiter.api.Test;
 

@@ -7,8 +7,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.metadata.LeaderRecoveryState;
 import org.apache.kafka.test.TestUtils;
 
-import io.rackspan.metadata.LogReport;
-import io.rackspan.metadata.LogReport.Epoch;
+import io.rackspan.metadata.recovery.LogReport;
+import io.rackspan.metadata.recovery.LogReport.Epoch;
 import io.rackspan.protocol.LedgerNote;
 
 import org.junit.jupiter.api.Test;

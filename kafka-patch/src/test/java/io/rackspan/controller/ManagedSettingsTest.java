@@ -7,7 +7,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.storage.internals.log.LogConfig;
 
 import io.rackspan.common.Degrade;
-import io.rackspan.metadata.DescribedSettings;
+import io.rackspan.metadata.settings.DescribedSettings;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -8,8 +8,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.server.common.EligibleLeaderReplicasVersion;
 import org.apache.kafka.test.TestUtils;
 
-import io.rackspan.metadata.LogReport.Epoch;
-import io.rackspan.metadata.LogReports;
+import io.rackspan.metadata.recovery.LogReport.Epoch;
+import io.rackspan.metadata.recovery.LogReports;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -11,9 +11,9 @@ import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.MetadataVersion;
 
 import io.rackspan.Seeds;
-import io.rackspan.cluster.RackSpan;
 import io.rackspan.metadata.BrokerRacks;
 import io.rackspan.metadata.EligibleSpan;
+import io.rackspan.partition.minimums.RackSpan;
 
 import org.junit.jupiter.api.Test;
 

@@ -5,8 +5,8 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.controller.ControllerFixture;
 
-import io.rackspan.metadata.LogReport;
-import io.rackspan.metadata.LogReports;
+import io.rackspan.metadata.recovery.LogReport;
+import io.rackspan.metadata.recovery.LogReports;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

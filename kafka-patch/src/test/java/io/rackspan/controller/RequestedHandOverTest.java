@@ -6,7 +6,7 @@ import org.apache.kafka.common.message.AlterPartitionRequestData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.test.TestUtils;
 
-import io.rackspan.metadata.RecoveryState;
+import io.rackspan.metadata.recovery.RecoveryState;
 import io.rackspan.protocol.Electable;
 import io.rackspan.protocol.Flag;
 

@@ -5,7 +5,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.utils.LogCaptureAppender;
 import org.apache.kafka.controller.ControllerFixture;
 
-import io.rackspan.metadata.StrictPlacement;
+import io.rackspan.metadata.settings.StrictPlacement;
 
 import org.junit.jupiter.api.Test;
 

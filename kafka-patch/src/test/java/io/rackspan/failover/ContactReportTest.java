@@ -6,7 +6,7 @@ import org.apache.kafka.common.protocol.types.RawTaggedField;
 
 import org.junit.jupiter.api.Test;
 
-import io.rackspan.common.FailoverSettings;
+import io.rackspan.config.FailoverSettings;
 
 import java.util.HexFormat;
 import java.util.List;

@@ -2,7 +2,7 @@
 package io.rackspan.failover;
 
 import io.rackspan.Seeds;
-import io.rackspan.common.FailoverSettings;
+import io.rackspan.config.FailoverSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

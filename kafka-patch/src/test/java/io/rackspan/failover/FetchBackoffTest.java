@@ -4,7 +4,7 @@ package io.rackspan.failover;
 import org.apache.kafka.common.TopicPartition;
 
 import io.rackspan.common.Degrade;
-import io.rackspan.contact.FetchBackoff;
+import io.rackspan.replication.FetchBackoff;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

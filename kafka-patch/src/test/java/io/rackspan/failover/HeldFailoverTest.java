@@ -4,7 +4,7 @@ package io.rackspan.failover;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.server.common.TopicIdPartition;
 
-import io.rackspan.common.FailoverSettings;
+import io.rackspan.config.FailoverSettings;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,7 @@ package io.rackspan.failover;
 
 import org.apache.kafka.metadata.Replicas;
 
-import io.rackspan.common.FailoverSettings;
+import io.rackspan.config.FailoverSettings;
 import io.rackspan.protocol.Electable;
 
 import org.junit.jupiter.api.AfterEach;

@@ -12,7 +12,7 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
 import org.apache.kafka.server.util.MockScheduler;
 
-import io.rackspan.common.FailoverSettings;
+import io.rackspan.config.FailoverSettings;
 import io.rackspan.contact.ContactReporter;
 import io.rackspan.contact.PeerContacts;
 import io.rackspan.contact.SteppedTimer;

@@ -4,7 +4,7 @@ package io.rackspan.metadata;
 import org.apache.kafka.common.TopicPartition;
 
 import io.rackspan.Seeds;
-import io.rackspan.cluster.RackSpan;
+import io.rackspan.partition.minimums.RackSpan;
 
 import org.junit.jupiter.api.Test;
 

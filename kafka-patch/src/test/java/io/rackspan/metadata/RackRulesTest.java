@@ -11,6 +11,7 @@ import org.apache.kafka.image.MetadataProvenance;
 
 import io.rackspan.common.Degrade;
 import io.rackspan.common.Rule;
+import io.rackspan.metadata.level.LevelsRead;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -30,7 +30,7 @@ import org.apache.kafka.server.quota.QuotaType;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-import io.rackspan.common.PipeliningConfigs;
+import io.rackspan.config.PipeliningConfigs;
 import io.rackspan.metadata.RackRules;
 
 import java.net.InetAddress;

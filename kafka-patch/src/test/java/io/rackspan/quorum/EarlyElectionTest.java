@@ -38,8 +38,8 @@ import org.apache.kafka.server.common.Feature;
 import org.apache.kafka.server.common.KRaftVersion;
 import org.apache.kafka.server.util.MockTime;
 
-import io.rackspan.common.FailoverConfigs;
-import io.rackspan.common.FailoverTimes;
+import io.rackspan.config.FailoverConfigs;
+import io.rackspan.config.FailoverTimes;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 import io.rackspan.common.Deletion;
-import io.rackspan.metadata.DeletedRecords;
-import io.rackspan.metadata.DeletionReports;
+import io.rackspan.metadata.recovery.DeletedRecords;
+import io.rackspan.metadata.recovery.DeletionReports;
 
 import java.io.IOException;
 import java.util.List;

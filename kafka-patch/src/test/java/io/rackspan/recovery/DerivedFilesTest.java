@@ -9,7 +9,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.server.storage.log.FetchIsolation;
 import org.apache.kafka.storage.internals.checkpoint.CleanShutdownFileHandler;
 
-import io.rackspan.metadata.LogReport;
+import io.rackspan.metadata.recovery.LogReport;
 import io.rackspan.storage.LogEpochs;
 
 import org.junit.jupiter.api.Test;

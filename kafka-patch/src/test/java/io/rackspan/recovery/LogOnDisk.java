@@ -23,8 +23,8 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
 
 import io.rackspan.common.RackspanVersion;
-import io.rackspan.metadata.DeletedRecords;
-import io.rackspan.metadata.RecoveryState;
+import io.rackspan.metadata.recovery.DeletedRecords;
+import io.rackspan.metadata.recovery.RecoveryState;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;

@@ -3,7 +3,7 @@ package io.rackspan.relay;
 
 import org.apache.kafka.common.requests.FetchRequest;
 
-import io.rackspan.common.FailoverTimes;
+import io.rackspan.config.FailoverTimes;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

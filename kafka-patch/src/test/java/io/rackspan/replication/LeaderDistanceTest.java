@@ -5,7 +5,7 @@ import org.apache.kafka.server.network.BrokerEndPoint;
 
 import org.junit.jupiter.api.Test;
 
-import io.rackspan.network.Handshakes;
+import io.rackspan.contact.Handshakes;
 
 import java.net.InetAddress;
 import java.net.ServerSocket;

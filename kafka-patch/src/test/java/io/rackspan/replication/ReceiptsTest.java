@@ -15,7 +15,7 @@ import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.MockTime;
 import org.apache.kafka.server.network.BrokerEndPoint;
 
-import io.rackspan.cluster.Receipt;
+import io.rackspan.contact.Receipt;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

@@ -12,7 +12,7 @@ import org.apache.kafka.common.requests.ResponseHeader;
 import org.apache.kafka.test.TestSslUtils;
 import org.apache.kafka.test.TestUtils;
 
-import io.rackspan.cluster.Receipt;
+import io.rackspan.contact.Receipt;
 
 import java.io.DataInputStream;
 import java.io.File;

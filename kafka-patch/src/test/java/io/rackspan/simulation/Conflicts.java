@@ -5,7 +5,7 @@ import org.apache.kafka.common.message.DescribeTopicPartitionsResponseData.Descr
 import org.apache.kafka.controller.SimulatedController;
 import org.apache.kafka.image.MetadataImage;
 
-import io.rackspan.metadata.RecoveryRules;
+import io.rackspan.metadata.recovery.RecoveryRules;
 import io.rackspan.protocol.RecoveryStatus;
 
 import java.util.Comparator;

@@ -2,7 +2,7 @@
 package io.rackspan.simulation;
 
 import io.rackspan.common.Deletion;
-import io.rackspan.metadata.RecoveryRules;
+import io.rackspan.metadata.recovery.RecoveryRules;
 import io.rackspan.recovery.DeletionReporter;
 import io.rackspan.recovery.DeletionReporter.Spread;
 

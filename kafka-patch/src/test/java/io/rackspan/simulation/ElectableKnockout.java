@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.simulation;
 
-import io.rackspan.cluster.AckQuorum;
-import io.rackspan.cluster.ElectableGate;
+import io.rackspan.partition.acks.AckQuorum;
+import io.rackspan.partition.acks.ElectableGate;
 import io.rackspan.protocol.Electable;
 
 import java.lang.reflect.Field;

@@ -4,9 +4,9 @@ package io.rackspan.simulation;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.metadata.PartitionChangeRecord;
 
-import io.rackspan.metadata.Departure;
-import io.rackspan.metadata.LogReports;
-import io.rackspan.metadata.RecoveryState;
+import io.rackspan.metadata.recovery.Departure;
+import io.rackspan.metadata.recovery.LogReports;
+import io.rackspan.metadata.recovery.RecoveryState;
 import io.rackspan.protocol.Ledger;
 
 import java.util.List;

@@ -6,9 +6,9 @@ import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.server.common.TopicIdPartition;
 
 import io.rackspan.common.Deletion;
-import io.rackspan.metadata.DeletionReports;
-import io.rackspan.metadata.LogReport;
-import io.rackspan.metadata.LogReports;
+import io.rackspan.metadata.recovery.DeletionReports;
+import io.rackspan.metadata.recovery.LogReport;
+import io.rackspan.metadata.recovery.LogReports;
 import io.rackspan.recovery.DeletionReporter.Spread;
 import io.rackspan.storage.LogEpochs;
 

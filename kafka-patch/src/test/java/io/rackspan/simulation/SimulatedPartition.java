@@ -11,7 +11,7 @@ import org.apache.kafka.server.partition.AlterPartitionListener;
 import org.apache.kafka.storage.internals.checkpoint.OffsetCheckpoints;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
-import io.rackspan.cluster.StallWatch;
+import io.rackspan.partition.isr.StallWatch;
 
 /** The real partition, with its log in memory. */
 final class SimulatedPartition extends Partition {

@@ -9,7 +9,7 @@ import org.apache.kafka.controller.SimulatedFailover;
 import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
-import io.rackspan.common.FailoverSettings;
+import io.rackspan.config.FailoverSettings;
 import io.rackspan.failover.AckReport;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.failover.EarlyFencing;

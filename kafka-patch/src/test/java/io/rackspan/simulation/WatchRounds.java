@@ -3,7 +3,7 @@ package io.rackspan.simulation;
 
 import org.apache.kafka.server.util.Scheduler;
 
-import io.rackspan.cluster.StallWatch;
+import io.rackspan.partition.isr.StallWatch;
 
 import java.util.concurrent.ScheduledFuture;
 

@@ -12,8 +12,8 @@ import org.apache.kafka.storage.internals.log.LogAppendInfo;
 import org.apache.kafka.storage.internals.log.LogOffsetMetadata;
 import org.apache.kafka.storage.internals.log.VerificationGuard;
 
-import io.rackspan.cluster.AckQuorum;
 import io.rackspan.metadata.BrokerRacks;
+import io.rackspan.partition.acks.AckQuorum;
 
 import java.util.ArrayList;
 import java.util.Collection;

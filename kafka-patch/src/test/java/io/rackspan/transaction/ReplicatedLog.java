@@ -22,8 +22,8 @@ import org.apache.kafka.storage.internals.log.FetchDataInfo;
 import org.apache.kafka.storage.internals.log.LogOffsetMetadata;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
-import io.rackspan.cluster.Leadership;
-import io.rackspan.cluster.RackGates;
+import io.rackspan.partition.minimums.Leadership;
+import io.rackspan.partition.minimums.RackGates;
 
 import org.mockito.Mockito;
 import org.mockito.invocation.InvocationOnMock;

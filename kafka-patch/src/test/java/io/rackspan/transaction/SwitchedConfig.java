@@ -3,7 +3,7 @@ package io.rackspan.transaction;
 
 import kafka.server.KafkaConfig;
 
-import io.rackspan.common.PipeliningConfigs;
+import io.rackspan.config.PipeliningConfigs;
 
 import java.util.HashMap;
 import java.util.Map;

@@ -3,8 +3,8 @@ package io.rackspan.failover;
 
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 
-import io.rackspan.common.FailoverSettings;
-import io.rackspan.common.FailoverTimes;
+import io.rackspan.config.FailoverSettings;
+import io.rackspan.config.FailoverTimes;
 import io.rackspan.protocol.TaggedField;
 
 import java.io.DataInput;

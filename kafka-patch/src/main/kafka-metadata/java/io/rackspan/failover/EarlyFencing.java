@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.failover;
 
-import io.rackspan.common.FailoverTimes;
+import io.rackspan.config.FailoverTimes;
 
 import java.util.HashMap;
 import java.util.List;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.failover;
 
-import io.rackspan.common.FailoverSettings;
-import io.rackspan.common.FailoverTimes;
+import io.rackspan.config.FailoverSettings;
+import io.rackspan.config.FailoverTimes;
 import io.rackspan.failover.ContactReport.Contact;
 
 import java.util.List;

@@ -3,8 +3,8 @@ package io.rackspan.failover;
 
 import org.apache.kafka.metadata.BrokerRegistration;
 
-import io.rackspan.common.FailoverSettings;
-import io.rackspan.common.FailoverTimes;
+import io.rackspan.config.FailoverSettings;
+import io.rackspan.config.FailoverTimes;
 import io.rackspan.protocol.Racks;
 
 import java.util.Collection;

@@ -51,7 +51,7 @@ public final class EligibleSpan {
 
     /**
      * True if these in-sync replicas span enough racks, or all racks of the {@link #original} replicas where those are fewer. Leaders must
-     * count alike: it is the opposite of io.rackspan.cluster.RackSpan#holdsHighWatermark.
+     * count alike: it is the opposite of io.rackspan.partition.minimums.RackSpan#holdsHighWatermark.
      */
     public boolean isMet(Collection<Integer> isr, Collection<Integer> original) {
         return !isAsked() || span(isr) >= Math.min(minRacks, span(original));

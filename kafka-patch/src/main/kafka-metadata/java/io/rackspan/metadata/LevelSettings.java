@@ -19,14 +19,14 @@ public final class LevelSettings {
     // Not by the constants of TopicConfig: the patches that add them come behind the one of the level.
     public static final String MIN_RACKS = "min.insync.racks";
     public static final String ACTION = "min.insync.replicas.inconsistent.action";
-    static final String SCOPE = "acks.all.scope";
-    static final String STRICT = "min.insync.racks.strict.placement";
+    public static final String SCOPE = "acks.all.scope";
+    public static final String STRICT = "min.insync.racks.strict.placement";
     /** In server.properties it counts at every level. */
     static final String SHADOW = "min.insync.racks.shadow";
     private static final int NAMED = 20;
 
     /** The settings of which only the topic's value and the cluster default count, with what is in force from level 1 on without these. */
-    static final Map<String, String> DEFAULTS = new TreeMap<>(Map.of(MIN_RACKS, "1", ACTION, "reject", SCOPE, "isr", STRICT, "false"));
+    public static final Map<String, String> DEFAULTS = new TreeMap<>(Map.of(MIN_RACKS, "1", ACTION, "reject", SCOPE, "isr", STRICT, "false"));
 
     private LevelSettings() {
     }
@@ -47,7 +47,7 @@ public final class LevelSettings {
     }
 
     /** True if level 0 behaves differently than this value says, whether or not it accepts the value. */
-    static boolean differsFromStock(String name, String value) {
+    public static boolean differsFromStock(String name, String value) {
         return needsLevel(name, value) || name.equals(ACTION) && value.trim().equals("reject");
     }
 
@@ -62,7 +62,7 @@ public final class LevelSettings {
         return value != null && value.trim().equals("clamp");
     }
 
-    static boolean isStrict(String value) {
+    public static boolean isStrict(String value) {
         return value != null && Boolean.parseBoolean(value.trim());
     }
 
@@ -76,7 +76,7 @@ public final class LevelSettings {
     }
 
     /** True if two values of one of the {@link #DEFAULTS} mean the same. */
-    static boolean areEqual(String name, String one, String other) {
+    public static boolean areEqual(String name, String one, String other) {
         return name.equals(MIN_RACKS) ? number(one) == number(other) : one.trim().equals(other.trim());
     }
 

@@ -25,7 +25,7 @@ public final class RackRules {
     /** The rules of a cluster at level 0: none. */
     public static final RackRules NONE = new RackRules((short) 0, null, Map.of(), Map.of(), Map.of(), Map.of());
 
-    static final ConfigResource CLUSTER_DEFAULT = new ConfigResource(ConfigResource.Type.BROKER, "");
+    public static final ConfigResource CLUSTER_DEFAULT = new ConfigResource(ConfigResource.Type.BROKER, "");
 
     private final short level;
     private final ConfigurationsImage configs;

@@ -14,7 +14,7 @@ import java.util.Collection;
 /**
  * The rules of a leader on one partition, as a pure function: does it take a client's write with acks=all, does its high watermark
  * move, may the controller forget eligible replicas. Racks are compared by {@link EligibleSpan}, which the controller uses; the gates of writes are those of
- * io.rackspan.cluster.ConsistencyGate and RackSpan, whose methods are bound to the state of a broker.
+ * io.rackspan.partition.minimums.ConsistencyGate and RackSpan, whose methods are bound to the state of a broker.
  */
 public final class LeaderRule {
 

@@ -4,8 +4,8 @@ package io.rackspan.prediction;
 import org.apache.kafka.common.config.TopicConfig;
 
 import io.rackspan.common.Rule;
-import io.rackspan.metadata.ElectableLeaders;
 import io.rackspan.metadata.LevelSettings;
+import io.rackspan.metadata.election.ElectableLeaders;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.LeaderRule.Refusal;

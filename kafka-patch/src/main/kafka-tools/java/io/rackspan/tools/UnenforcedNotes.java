@@ -3,7 +3,7 @@ package io.rackspan.tools;
 
 import org.apache.kafka.clients.admin.Config;
 
-import io.rackspan.metadata.UnenforcedDescriptions;
+import io.rackspan.metadata.settings.UnenforcedDescriptions;
 
 import java.util.List;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.contact;
 
-import io.rackspan.common.FailoverConfigs;
+import io.rackspan.config.FailoverConfigs;
 
 /**
  * The latest time in which this broker was paused or heard none of its {@link FetchPartners}. Such a fault may have hit

@@ -12,9 +12,9 @@ import org.apache.kafka.image.loader.LoaderManifest;
 import org.apache.kafka.image.publisher.MetadataPublisher;
 import org.apache.kafka.metadata.BrokerState;
 
-import io.rackspan.common.FailoverSettings;
-import io.rackspan.common.FailoverTimes;
 import io.rackspan.common.Rule;
+import io.rackspan.config.FailoverSettings;
+import io.rackspan.config.FailoverTimes;
 import io.rackspan.contact.FetchPartners.Partner;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.metadata.RackRules;

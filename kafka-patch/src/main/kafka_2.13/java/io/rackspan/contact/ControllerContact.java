@@ -3,7 +3,7 @@ package io.rackspan.contact;
 
 import org.apache.kafka.common.utils.Time;
 
-import io.rackspan.common.FailoverTimes;
+import io.rackspan.config.FailoverTimes;
 
 /** When the active controller last accepted a heartbeat of this broker. One thread writes it, and any may read it. */
 public final class ControllerContact {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.contact;
 
-import io.rackspan.common.FailoverTimes;
+import io.rackspan.config.FailoverTimes;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

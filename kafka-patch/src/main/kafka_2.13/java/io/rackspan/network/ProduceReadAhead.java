@@ -13,8 +13,8 @@ import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 
 import com.yammer.metrics.core.Meter;
 
-import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.Rule;
+import io.rackspan.config.PipeliningConfigs;
 import io.rackspan.metadata.RackRules;
 
 import java.util.ArrayList;

@@ -22,11 +22,11 @@ import org.apache.kafka.raft.RaftRequest;
 import org.apache.kafka.server.network.BrokerEndPoint;
 import org.apache.kafka.server.util.Scheduler;
 
-import io.rackspan.common.DynamicSettings;
-import io.rackspan.common.FailoverSettings;
 import io.rackspan.common.Rule;
+import io.rackspan.config.DynamicSettings;
+import io.rackspan.config.FailoverSettings;
+import io.rackspan.contact.Handshakes;
 import io.rackspan.metadata.RackRules;
-import io.rackspan.network.Handshakes;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

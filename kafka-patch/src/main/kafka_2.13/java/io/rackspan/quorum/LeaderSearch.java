@@ -12,7 +12,7 @@ import org.apache.kafka.raft.RaftRequest;
 import org.apache.kafka.raft.RaftResponse;
 import org.apache.kafka.server.util.Scheduler;
 
-import io.rackspan.common.FailoverTimes;
+import io.rackspan.config.FailoverTimes;
 
 import java.util.List;
 import java.util.Set;

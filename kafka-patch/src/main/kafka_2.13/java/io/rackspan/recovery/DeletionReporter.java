@@ -21,9 +21,9 @@ import org.apache.kafka.server.util.Scheduler;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import io.rackspan.common.Deletion;
-import io.rackspan.metadata.DeletionReports;
-import io.rackspan.metadata.LogReports;
-import io.rackspan.metadata.RecoveryRules;
+import io.rackspan.metadata.recovery.DeletionReports;
+import io.rackspan.metadata.recovery.LogReports;
+import io.rackspan.metadata.recovery.RecoveryRules;
 import io.rackspan.storage.LogStart;
 
 import java.util.ArrayList;

@@ -13,7 +13,7 @@ import org.apache.kafka.storage.internals.log.FetchDataInfo;
 import org.apache.kafka.storage.internals.log.LogReadInfo;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
-import io.rackspan.metadata.RecoveryRules;
+import io.rackspan.metadata.recovery.RecoveryRules;
 
 import java.util.Optional;
 

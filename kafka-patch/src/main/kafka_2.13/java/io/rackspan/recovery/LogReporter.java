@@ -19,10 +19,10 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import io.rackspan.common.Deletion;
 import io.rackspan.common.RackspanVersion;
-import io.rackspan.metadata.DeletionReports;
-import io.rackspan.metadata.LogReport;
-import io.rackspan.metadata.LogReports;
-import io.rackspan.metadata.RecoveryRules;
+import io.rackspan.metadata.recovery.DeletionReports;
+import io.rackspan.metadata.recovery.LogReport;
+import io.rackspan.metadata.recovery.LogReports;
+import io.rackspan.metadata.recovery.RecoveryRules;
 import io.rackspan.protocol.Flag;
 import io.rackspan.storage.LogEpochs;
 

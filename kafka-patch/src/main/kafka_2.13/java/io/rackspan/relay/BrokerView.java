@@ -7,9 +7,9 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
-import io.rackspan.common.EarlyRemovalConfigs;
-import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.Rule;
+import io.rackspan.config.EarlyRemovalConfigs;
+import io.rackspan.config.PipeliningConfigs;
 import io.rackspan.metadata.RackRules;
 
 import java.util.Collection;

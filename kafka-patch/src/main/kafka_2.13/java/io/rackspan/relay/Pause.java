@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.relay;
 
-import io.rackspan.common.FailoverTimes;
+import io.rackspan.config.FailoverTimes;
 
 /** How long a mate avoids a relay or declines a partition. The time doubles while failures follow each other. */
 final class Pause {

@@ -14,10 +14,10 @@ import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-import io.rackspan.common.EarlyRemovalConfigs;
-import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.common.Rule;
+import io.rackspan.config.EarlyRemovalConfigs;
+import io.rackspan.config.PipeliningConfigs;
 import io.rackspan.metadata.BrokerRacks;
 import io.rackspan.metadata.RackRules;
 

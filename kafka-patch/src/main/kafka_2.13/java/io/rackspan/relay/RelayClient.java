@@ -14,7 +14,7 @@ import com.yammer.metrics.core.Meter;
 
 import org.slf4j.Logger;
 
-import io.rackspan.common.FailoverTimes;
+import io.rackspan.config.FailoverTimes;
 
 import java.util.ArrayList;
 import java.util.Collection;

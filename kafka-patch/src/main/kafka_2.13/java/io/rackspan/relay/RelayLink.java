@@ -13,8 +13,8 @@ import org.apache.kafka.common.utils.Time;
 
 import org.slf4j.Logger;
 
-import io.rackspan.common.FailoverTimes;
-import io.rackspan.common.PipeliningConfigs;
+import io.rackspan.config.FailoverTimes;
+import io.rackspan.config.PipeliningConfigs;
 
 import java.util.Map;
 

@@ -9,7 +9,7 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
-import io.rackspan.common.FailoverTimes;
+import io.rackspan.config.FailoverTimes;
 
 import java.io.IOException;
 import java.util.ArrayList;

@@ -18,8 +18,8 @@ import org.apache.kafka.storage.internals.log.AppendOrigin;
 
 import com.yammer.metrics.core.Meter;
 
-import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.Rule;
+import io.rackspan.config.PipeliningConfigs;
 import io.rackspan.metadata.RackRules;
 import io.rackspan.relay.Offer;
 

@@ -10,7 +10,7 @@ import org.apache.kafka.common.network.Selector;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.utils.Time;
 
-import io.rackspan.cluster.Receipt;
+import io.rackspan.contact.Receipt;
 
 import java.util.List;
 import java.util.function.Supplier;

@@ -22,11 +22,11 @@ import org.apache.kafka.storage.internals.log.DirectorySpace;
 
 import org.slf4j.Logger;
 
-import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.Rule;
+import io.rackspan.config.PipeliningConfigs;
+import io.rackspan.contact.Handshakes;
 import io.rackspan.contact.PeerContacts;
 import io.rackspan.metadata.RackRules;
-import io.rackspan.network.Handshakes;
 import io.rackspan.relay.Reference;
 import io.rackspan.relay.RelayClient;
 

@@ -13,8 +13,6 @@ import org.apache.kafka.metadata.MetadataCache;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
-import io.rackspan.cluster.CommitRacks;
-
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.yammer.metrics.core.Meter;
 

@@ -4,8 +4,8 @@ package io.rackspan.transaction;
 import org.apache.kafka.common.config.AbstractConfig;
 import org.apache.kafka.metadata.MetadataCache;
 
-import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.Rule;
+import io.rackspan.config.PipeliningConfigs;
 import io.rackspan.metadata.RackRules;
 
 /** Decides whether this broker pipelines transactions. Thread-safe. */

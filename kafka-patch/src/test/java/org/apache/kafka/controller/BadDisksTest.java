@@ -7,7 +7,7 @@ import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.MockTime;
 import org.apache.kafka.timeline.SnapshotRegistry;
 
-import io.rackspan.common.FailoverSettings;
+import io.rackspan.config.FailoverSettings;
 import io.rackspan.failover.AckReport;
 import io.rackspan.failover.BadDirectory;
 import io.rackspan.failover.ContactReport;

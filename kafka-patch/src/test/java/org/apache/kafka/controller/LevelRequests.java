@@ -7,7 +7,7 @@ import org.apache.kafka.common.metadata.ConfigRecord;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
-import io.rackspan.metadata.BrokerUsage;
+import io.rackspan.metadata.level.BrokerUsage;
 
 import java.util.List;
 import java.util.OptionalLong;

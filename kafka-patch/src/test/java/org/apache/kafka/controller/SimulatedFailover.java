@@ -8,8 +8,8 @@ import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.timeline.SnapshotRegistry;
 
-import io.rackspan.common.FailoverConfigs;
-import io.rackspan.common.FailoverSettings;
+import io.rackspan.config.FailoverConfigs;
+import io.rackspan.config.FailoverSettings;
 import io.rackspan.failover.FailoverMetrics;
 import io.rackspan.failover.HeldFailover;
 

@@ -18,7 +18,7 @@ import org.apache.kafka.server.common.MetadataVersion;
 import org.junit.jupiter.api.Test;
 
 import io.rackspan.metadata.StaticDefaults;
-import io.rackspan.metadata.StaticDefaultsCheck;
+import io.rackspan.metadata.settings.StaticDefaultsCheck;
 
 import java.util.HashMap;
 import java.util.List;

@@ -5,9 +5,9 @@ import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.metadata.BrokerHeartbeatReply;
 import org.apache.kafka.metadata.Replicas;
 
-import io.rackspan.common.FailoverSettings;
-import io.rackspan.common.FailoverTimes;
 import io.rackspan.common.Rule;
+import io.rackspan.config.FailoverSettings;
+import io.rackspan.config.FailoverTimes;
 import io.rackspan.failover.BadDirectory;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.failover.EarlyFencing;

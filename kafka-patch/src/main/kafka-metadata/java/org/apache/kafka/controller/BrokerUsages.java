@@ -4,9 +4,9 @@ package org.apache.kafka.controller;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.metadata.BrokerRegistration;
 
-import io.rackspan.metadata.BrokerUsage;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.metadata.UnversionedCluster;
+import io.rackspan.metadata.level.BrokerUsage;
 
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -7,9 +7,9 @@ import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 
-import io.rackspan.common.DynamicSettings;
-import io.rackspan.common.FailoverSettings;
 import io.rackspan.common.Rule;
+import io.rackspan.config.DynamicSettings;
+import io.rackspan.config.FailoverSettings;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.failover.EarlyFencing;
 import io.rackspan.failover.FailoverMetrics;

@@ -10,7 +10,7 @@ import org.apache.kafka.server.common.TopicIdPartition;
 
 import io.rackspan.common.Rule;
 import io.rackspan.metadata.EligibleSpan;
-import io.rackspan.metadata.RecoveryRules;
+import io.rackspan.metadata.recovery.RecoveryRules;
 
 import java.util.ArrayList;
 import java.util.Collection;

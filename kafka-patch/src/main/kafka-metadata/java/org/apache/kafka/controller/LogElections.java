@@ -6,9 +6,9 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
 
 import io.rackspan.metadata.RackRules;
-import io.rackspan.metadata.RecoveryMemory;
-import io.rackspan.metadata.RecoveryRules;
-import io.rackspan.metadata.RecoveryStep;
+import io.rackspan.metadata.recovery.RecoveryMemory;
+import io.rackspan.metadata.recovery.RecoveryRules;
+import io.rackspan.metadata.recovery.RecoveryStep;
 
 import java.util.ArrayList;
 import java.util.List;

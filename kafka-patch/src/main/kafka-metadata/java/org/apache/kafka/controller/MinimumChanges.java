@@ -14,7 +14,7 @@ import io.rackspan.common.Degrade;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.metadata.RackRules;
-import io.rackspan.metadata.RecoveryRules;
+import io.rackspan.metadata.recovery.RecoveryRules;
 
 import java.util.ArrayList;
 import java.util.HashMap;

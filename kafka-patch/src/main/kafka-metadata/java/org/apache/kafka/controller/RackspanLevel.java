@@ -24,11 +24,11 @@ import io.rackspan.common.RackspanVersion;
 import io.rackspan.common.Rule;
 import io.rackspan.metadata.BrokerRacks;
 import io.rackspan.metadata.InternalTopics;
-import io.rackspan.metadata.LevelObstacles;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.metadata.RackRules;
 import io.rackspan.metadata.StaticDefaults;
 import io.rackspan.metadata.UnversionedCluster;
+import io.rackspan.metadata.level.LevelObstacles;
 import io.rackspan.protocol.Racks;
 
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.metadata.BrokerRegistration;
 
 import io.rackspan.metadata.BrokerRacks;
-import io.rackspan.metadata.RackConfigCheck;
+import io.rackspan.metadata.settings.RackConfigCheck;
 
 import java.util.HashMap;
 import java.util.Map;

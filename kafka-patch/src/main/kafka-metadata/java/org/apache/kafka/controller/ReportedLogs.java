@@ -10,10 +10,10 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
 
 import io.rackspan.common.Deletion;
-import io.rackspan.metadata.DeletionReports;
-import io.rackspan.metadata.LogReport;
-import io.rackspan.metadata.LogReports;
-import io.rackspan.metadata.RecoveryStep;
+import io.rackspan.metadata.recovery.DeletionReports;
+import io.rackspan.metadata.recovery.LogReport;
+import io.rackspan.metadata.recovery.LogReports;
+import io.rackspan.metadata.recovery.RecoveryStep;
 
 import java.util.ArrayList;
 import java.util.HashSet;

@@ -13,8 +13,8 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
 
-import io.rackspan.metadata.RecoveryRules;
-import io.rackspan.metadata.RecoveryStep;
+import io.rackspan.metadata.recovery.RecoveryRules;
+import io.rackspan.metadata.recovery.RecoveryStep;
 
 import java.util.ArrayList;
 import java.util.Collection;

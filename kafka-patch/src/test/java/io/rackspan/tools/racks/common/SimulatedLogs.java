@@ -7,11 +7,11 @@ import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.VersionRange;
 
-import io.rackspan.common.RackspanVersion;
 import io.rackspan.common.Deletion;
-import io.rackspan.metadata.LogReport;
-import io.rackspan.metadata.RecoveryRules;
-import io.rackspan.metadata.RecoveryStep;
+import io.rackspan.common.RackspanVersion;
+import io.rackspan.metadata.recovery.LogReport;
+import io.rackspan.metadata.recovery.RecoveryRules;
+import io.rackspan.metadata.recovery.RecoveryStep;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Topic;
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.move;
 
-import io.rackspan.common.ReserveConfigs;
-import io.rackspan.common.ReserveRule;
+import io.rackspan.config.ReserveConfigs;
+import io.rackspan.config.ReserveRule;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.common.Views;

@@ -9,8 +9,8 @@ import org.apache.kafka.clients.admin.ReplicaInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
 
-import io.rackspan.common.PipeliningConfigs;
-import io.rackspan.common.ReserveConfigs;
+import io.rackspan.config.PipeliningConfigs;
+import io.rackspan.config.ReserveConfigs;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.Verdict;
 import io.rackspan.tools.racks.common.CapturedOutput;
@@ -25,9 +25,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-import static io.rackspan.common.ReserveConfigs.RESERVE_BYTES;
-import static io.rackspan.common.ReserveConfigs.RESERVE_ENABLE;
-import static io.rackspan.common.ReserveConfigs.RESERVE_PERCENT;
+import static io.rackspan.config.ReserveConfigs.RESERVE_BYTES;
+import static io.rackspan.config.ReserveConfigs.RESERVE_ENABLE;
+import static io.rackspan.config.ReserveConfigs.RESERVE_PERCENT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 /** preflight says whether the reserve of level 3 would stop writes. */

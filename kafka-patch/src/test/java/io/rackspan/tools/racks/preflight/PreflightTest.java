@@ -4,7 +4,7 @@ package io.rackspan.tools.racks.preflight;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TimeoutException;
 
-import io.rackspan.metadata.LevelObstacles;
+import io.rackspan.metadata.level.LevelObstacles;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.Verdict;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.connect;
 
-import io.rackspan.common.PipeliningConfigs;
-import io.rackspan.common.ReserveConfigs;
-import io.rackspan.common.ReserveRule;
+import io.rackspan.config.PipeliningConfigs;
+import io.rackspan.config.ReserveConfigs;
+import io.rackspan.config.ReserveRule;
 
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;

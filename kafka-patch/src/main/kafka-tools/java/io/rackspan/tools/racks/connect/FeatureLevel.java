@@ -9,7 +9,7 @@ import org.apache.kafka.clients.admin.UpdateFeaturesOptions;
 import org.apache.kafka.common.errors.InvalidUpdateVersionException;
 
 import io.rackspan.common.RackspanVersion;
-import io.rackspan.metadata.LevelObstacles;
+import io.rackspan.metadata.level.LevelObstacles;
 
 import java.util.Map;
 import java.util.concurrent.ExecutionException;

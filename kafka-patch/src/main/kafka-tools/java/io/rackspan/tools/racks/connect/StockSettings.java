@@ -13,8 +13,8 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 
 import io.rackspan.common.Degrade;
 import io.rackspan.common.RackspanVersion;
-import io.rackspan.metadata.DescribedSettings;
 import io.rackspan.metadata.LevelSettings;
+import io.rackspan.metadata.settings.DescribedSettings;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Topic;
 

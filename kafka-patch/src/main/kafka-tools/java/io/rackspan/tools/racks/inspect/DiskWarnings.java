@@ -6,8 +6,8 @@ import org.apache.kafka.clients.admin.DescribeLogDirsOptions;
 import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.common.protocol.Message;
 
-import io.rackspan.common.ReserveConfigs;
-import io.rackspan.common.ReserveRule;
+import io.rackspan.config.ReserveConfigs;
+import io.rackspan.config.ReserveRule;
 import io.rackspan.failover.BadDirectory;
 import io.rackspan.failover.LowSpace;
 import io.rackspan.failover.SlowDirectory;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.move;
 
-import io.rackspan.common.ReserveRule;
+import io.rackspan.config.ReserveRule;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.connect.BrokerReserve;

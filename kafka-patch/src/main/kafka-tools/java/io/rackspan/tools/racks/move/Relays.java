@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.move;
 
-import io.rackspan.common.EarlyRemovalConfigs;
-import io.rackspan.common.PipeliningConfigs;
 import io.rackspan.common.Rule;
+import io.rackspan.config.EarlyRemovalConfigs;
+import io.rackspan.config.PipeliningConfigs;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.protocol.Racks;

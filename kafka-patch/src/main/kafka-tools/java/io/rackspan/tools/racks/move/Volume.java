@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.move;
 
-import io.rackspan.common.ReserveRule;
+import io.rackspan.config.ReserveRule;
 import io.rackspan.tools.racks.connect.SharedVolumes;
 
 import org.apache.kafka.clients.admin.LogDirDescription;

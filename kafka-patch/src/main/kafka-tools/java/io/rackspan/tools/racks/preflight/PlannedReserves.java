@@ -8,7 +8,7 @@ import org.apache.kafka.clients.admin.LogDirDescription;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 
-import io.rackspan.common.ReserveRule;
+import io.rackspan.config.ReserveRule;
 import io.rackspan.metadata.InternalTopics;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
@@ -26,9 +26,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 
-import static io.rackspan.common.ReserveConfigs.RESERVE_BYTES;
-import static io.rackspan.common.ReserveConfigs.RESERVE_ENABLE;
-import static io.rackspan.common.ReserveConfigs.RESERVE_PERCENT;
+import static io.rackspan.config.ReserveConfigs.RESERVE_BYTES;
+import static io.rackspan.config.ReserveConfigs.RESERVE_ENABLE;
+import static io.rackspan.config.ReserveConfigs.RESERVE_PERCENT;
 
 /** The log directories in which level 3 would reject writes to keep the reserve, at once or soon. */
 record PlannedReserves(List<Directory> directories) {

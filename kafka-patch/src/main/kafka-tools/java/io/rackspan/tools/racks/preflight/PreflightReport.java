@@ -5,8 +5,8 @@ import org.apache.kafka.common.config.ConfigResource;
 
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.common.Rule;
-import io.rackspan.metadata.LevelObstacles;
 import io.rackspan.metadata.LevelSettings;
+import io.rackspan.metadata.level.LevelObstacles;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.prediction.Prediction;

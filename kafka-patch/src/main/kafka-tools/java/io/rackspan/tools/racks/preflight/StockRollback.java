@@ -3,7 +3,7 @@ package io.rackspan.tools.racks.preflight;
 
 import org.apache.kafka.common.config.TopicConfig;
 
-import io.rackspan.metadata.LevelObstacles;
+import io.rackspan.metadata.level.LevelObstacles;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.connect.Invocation;
 import io.rackspan.tools.racks.connect.StockSettings.Own;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.traffic;
 
-import io.rackspan.common.EarlyRemovalConfigs;
 import io.rackspan.common.Rule;
+import io.rackspan.config.EarlyRemovalConfigs;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;

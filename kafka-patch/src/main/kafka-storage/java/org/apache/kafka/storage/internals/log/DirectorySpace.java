@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package org.apache.kafka.storage.internals.log;
 
-import io.rackspan.common.ReserveRule;
+import io.rackspan.config.ReserveRule;
 
 import java.io.File;
 import java.util.EnumSet;

@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.partition.acks;
+
+import kafka.cluster.Partition;
+
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.message.BrokerHeartbeatResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.image.MetadataDelta;
+import org.apache.kafka.image.MetadataImage;
+import org.apache.kafka.image.loader.LoaderManifest;
+import org.apache.kafka.image.publisher.MetadataPublisher;
+import org.apache.kafka.server.LogAppendResult;
+import org.apache.kafka.server.util.Scheduler;
+import org.apache.kafka.storage.internals.log.UnifiedLog;
+
+import io.rackspan.common.Rule;
+import io.rackspan.contact.ControllerContact;
+import io.rackspan.failover.AckAnswer;
+import io.rackspan.failover.AckReport;
+import io.rackspan.failover.ContactReport;
+import io.rackspan.metadata.RackRules;
+
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+
+import scala.Option;
+import scala.Tuple2;
+
+/**
+ * The writes that this broker lets succeed before they are replicated: those with acks=0 or 1, and those with
+ * acks=min.insync.replicas that no electable set protects. A move of their leader could lose them.
+ *
+ * <p>Without such writes, or when the controller asks, heartbeats <em>promise</em> to acknowledge none, and the
+ * controller may move leaders. The next such write ends the promise. It is acknowledged when it is replicated, or when
+ * the controller has answered a heartbeat without the promise and this broker has applied the moves up to that answer.
+ *
+ * <p>Thread-safe. Nothing that is called under the monitor takes a partition's lock, which a hung disk can block.
+ */
+public final class EarlyAcks implements MetadataPublisher {
+
+    /** Kafka ignores the timeout of a request with acks=1, so clients may send any. */
+    public static final long MIN_TIMEOUT_MS = 30_000;
+
+    /** How long a write keeps the broker from promising. A producer that writes less often waits for each write. */
+    static final long MEMORY_MS = 30_000;
+
+    /** A write with acks=0 cannot be made to wait, so it counts for as long as Kafka keeps an idle connection. */
+    static final long UNACKNOWLEDGED_MEMORY_MS = 600_000;
+
+    /** The time between heartbeats while the controller waits for a promise. */
+    static final long ASKED_PERIOD_MS = 100;
+
+    private static final long NEVER = Long.MAX_VALUE;
+    private static final Tuple2<Object, Errors> DONE = new Tuple2<>(true, Errors.NONE);
+    private static final Tuple2<Object, Errors> WAITING = new Tuple2<>(false, Errors.NONE);
+    private static final Tuple2<Object, Errors> DEPOSED = new Tuple2<>(false, Errors.NOT_LEADER_OR_FOLLOWER);
+
+    /**
+     * The broker.
+     *
+     * @param online    returns a partition, or null if it is not online here
+     * @param wake      checks the produce requests that wait for a partition
+     * @param isUnclean its default of unclean.leader.election.enable
+     */
+    public record Host(Function<TopicPartition, Partition> online, Consumer<TopicPartition> wake,
+                       Supplier<RackRules> rules, BooleanSupplier isUnclean, ControllerContact controller,
+                       Runnable heartbeatNow) { }
+
+    private static final class Written {
+        private long end;
+        private long untilMs = Long.MIN_VALUE;
+    }
+
+    private final Host host;
+    private final Scheduler scheduler;
+    private final Time time;
+    /** By identity, because the partition of a topic that was created again equals its predecessor. */
+    private final Map<Partition, Written> written = new IdentityHashMap<>();
+    private final Set<TopicPartition> waiting = new HashSet<>();
+    private long sequence;
+    private long appliedOffset = -1;
+    /** Early acknowledgements need the metadata up to this offset. */
+    private long requiredOffset = -1;
+    /** True if the last heartbeat had the promise. */
+    private boolean hasPromised;
+    private boolean isAsked;
+    private boolean isHurried;
+    private boolean isScheduled;
+
+    public EarlyAcks(Host host, Scheduler scheduler, Time time) {
+        this.host = host;
+        this.scheduler = scheduler;
+        this.time = time;
+    }
+
+    /** Takes note of a client's appends. Returns true if the response has to wait although acks is 1. */
+    public boolean defers(short acks, Map<TopicIdPartition, LogAppendResult> appends) {
+        boolean defers = false;
+        for (Map.Entry<TopicIdPartition, LogAppendResult> append : appends.entrySet()) {
+            if (append.getValue().exception().isEmpty()) {
+                Partition partition = host.online.apply(append.getKey().topicPartition());
+                long end = append.getValue().logAppendSummary().lastOffset() + 1;
+                if (acks == 1) {
+                    defers |= partition == null || check(partition, end) != DONE;
+                } else if (partition != null) {
+                    note(partition, end, UNACKNOWLEDGED_MEMORY_MS);
+                }
+            }
+        }
+        return defers;
+    }
+
+    /** The state of a write with acks=1 that ends before this offset. */
+    public Tuple2<Object, Errors> check(Partition partition, long end) {
+        boolean isAdmitted = partition.assignmentState().replicas().size() == 1 || admit(partition, end);
+        Option<UnifiedLog> log = partition.log();
+        boolean isDone = isAdmitted || log.isDefined() && log.get().highWatermark() >= end;
+        // This comes last, because the metadata that admits the write may have moved the leader.
+        if (!partition.isLeader()) {
+            return DEPOSED;
+        }
+        return isDone ? DONE : WAITING;
+    }
+
+    /** The state of a write with acks=min.insync.replicas, given that of its quorum. */
+    public Tuple2<Object, Errors> checkQuorum(Partition partition, long end, Tuple2<Object, Errors> state) {
+        return state.equals(DONE) && end > partition.quorumGates().quorum().acknowledgedBySet()
+            && isAboveHighWatermark(partition, end) ? check(partition, end) : state;
+    }
+
+    private synchronized boolean admit(Partition partition, long end) {
+        boolean isOpen = appliedOffset >= requiredOffset;
+        note(partition, isOpen ? end : 0, MEMORY_MS);
+        if (!isOpen) {
+            waiting.add(partition.topicPartition());
+        }
+        return isOpen;
+    }
+
+    private synchronized void note(Partition partition, long end, long memoryMs) {
+        Written known = written.computeIfAbsent(partition, key -> new Written());
+        known.end = Math.max(known.end, end);
+        known.untilMs = Math.max(known.untilMs, time.hiResClockMs() + memoryMs);
+        if (hasPromised && !isAsked && !isHurried) {
+            isHurried = true;
+            host.heartbeatNow.run();
+        }
+    }
+
+    /** Adds the {@link AckReport} if the request is a heartbeat, which must have its {@link ContactReport} already. */
+    public synchronized void addTo(ApiMessage request) {
+        if (!(request instanceof BrokerHeartbeatRequestData heartbeat)) {
+            return;
+        }
+        long nowMs = time.hiResClockMs();
+        written.entrySet().removeIf(each -> nowMs >= each.getValue().untilMs && !isExposed(each));
+        boolean reports = Rule.EARLY_FAILOVER.isAvailable(RackRules.orNone(host.rules.get()).level());
+        hasPromised = reports && (isAsked || written.isEmpty() && !ContactReport.in(heartbeat).settings().isOff());
+        isHurried = false;
+        if (hasPromised) {
+            requiredOffset = NEVER;
+        }
+        if (reports) {
+            List<String> topics = written.keySet().stream().map(Partition::topic).distinct()
+                .limit(AckReport.MAX_TOPICS).sorted().toList();
+            new AckReport(sequence++, hasPromised, hasPromised ? exposed() : Set.of(), topics,
+                host.isUnclean.getAsBoolean()).into(heartbeat);
+        }
+    }
+
+    private Set<org.apache.kafka.server.common.TopicIdPartition> exposed() {
+        return written.entrySet().stream().filter(EarlyAcks::isExposed).map(Map.Entry::getKey)
+            .filter(partition -> partition.topicId().isDefined())
+            .map(partition -> new org.apache.kafka.server.common.TopicIdPartition(partition.topicId().get(),
+                partition.partitionId())).collect(Collectors.toSet());
+    }
+
+    private static boolean isExposed(Map.Entry<Partition, Written> entry) {
+        return entry.getKey().isLeader() && isAboveHighWatermark(entry.getKey(), entry.getValue().end);
+    }
+
+    /** The log may have been truncated since the write. */
+    private static boolean isAboveHighWatermark(Partition partition, long end) {
+        Option<UnifiedLog> log = partition.log();
+        return log.isDefined() && Math.min(end, log.get().logEndOffset()) > log.get().highWatermark();
+    }
+
+    /** The controller has accepted the last heartbeat. */
+    public synchronized void answered(BrokerHeartbeatResponseData response) {
+        AckAnswer answer = AckAnswer.in(response);
+        host.controller.setUncleanByDefault(answer.isUnclean());
+        if (!hasPromised && requiredOffset == NEVER) {
+            requiredOffset = answer.offset();
+            wakeIfOpen();
+        }
+        if (answer.wantsPromise() != isAsked) {
+            host.heartbeatNow.run();
+        } else if (isAsked && !isScheduled) {
+            isScheduled = true;
+            scheduler.scheduleOnce("promise-heartbeat", this::beat, ASKED_PERIOD_MS);
+        }
+        isAsked = answer.wantsPromise();
+    }
+
+    private synchronized void beat() {
+        isScheduled = false;
+        host.heartbeatNow.run();
+    }
+
+    @Override
+    public String name() {
+        return "EarlyAcks";
+    }
+
+    /** It must follow the publisher that changes the partitions. */
+    @Override
+    public synchronized void onMetadataUpdate(MetadataDelta delta, MetadataImage image, LoaderManifest manifest) {
+        appliedOffset = image.offset();
+        wakeIfOpen();
+    }
+
+    @Override
+    public void close() {
+        // The inherited method may throw any exception.
+    }
+
+    private void wakeIfOpen() {
+        if (appliedOffset >= requiredOffset && !waiting.isEmpty()) {
+            List<TopicPartition> due = List.copyOf(waiting);
+            waiting.clear();
+            scheduler.scheduleOnce("early-acks", () -> due.forEach(host.wake), 0);
+        }
+    }
+}

@@ -1,0 +1,189 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.partition.acks;
+
+import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.message.BrokerHeartbeatResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ProduceResponse.PartitionResponse;
+import org.apache.kafka.storage.internals.log.AppendOrigin;
+
+import io.rackspan.config.FailoverSettings;
+import io.rackspan.failover.AckAnswer;
+import io.rackspan.failover.AckReport;
+import io.rackspan.failover.ContactReport;
+import io.rackspan.partition.LeaderFixture;
+import io.rackspan.partition.StalledFollowerTest;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+/** A leader keeps its promise to acknowledge nothing that a failover could lose. Both minimums are 1. */
+final class EarlyAcksTest extends StalledFollowerTest {
+
+    private EarlyAcks acks;
+    private FailoverSettings settings = FailoverSettings.DEFAULT;
+    private int hurried;
+
+    @BeforeEach
+    void watch() {
+        acks = broker.replicas.watchEarlyAcks(() -> hurried++);
+        lead(Map.of(), 1, 2, 3);
+    }
+
+    private AckReport report() {
+        BrokerHeartbeatRequestData heartbeat = new BrokerHeartbeatRequestData();
+        new ContactReport(settings, List.of()).into(heartbeat);
+        acks.addTo(heartbeat);
+        return AckReport.in(heartbeat);
+    }
+
+    /** The controller has written this many records that the broker has yet to apply. */
+    private void answer(int ahead, boolean wantsPromise) {
+        acks.answered(new AckAnswer(broker.cache.currentImage().offset() + ahead, wantsPromise, false)
+            .into(new BrokerHeartbeatResponseData()));
+        applied();
+    }
+
+    private void applied() {
+        acks.onMetadataUpdate(null, broker.cache.currentImage(), null);
+        broker.time.sleep(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, -2})
+    void firstWriteWaitsUntilTheControllerKnows(int mode) {
+        assertTrue(report().allowsFailover());
+        CompletableFuture<PartitionResponse> first = broker.produce(mode);
+        assertEquals(1, hurried);
+        answer(0, false);
+        assertFalse(first.isDone(), "that was the answer to the promise");
+        AckReport report = report();
+        assertFalse(report.promises());
+        assertEquals(List.of(LeaderFixture.TOPIC), report.topics());
+        assertFalse(first.isDone());
+        answer(0, false);
+        assertEquals(Errors.NONE, error(first));
+        assertEquals(Errors.NONE, error(broker.produce(mode)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, -2})
+    void replicationAlsoEndsTheWait(int mode) {
+        report();
+        CompletableFuture<PartitionResponse> first = broker.produce(mode);
+        fetch(2);
+        assertFalse(first.isDone());
+        fetch(3);
+        assertEquals(Errors.NONE, error(first));
+    }
+
+    @Test
+    void timeoutThatKafkaIgnoresDoesNotFailTheWrite() throws InterruptedException {
+        report();
+        CompletableFuture<PartitionResponse> first = broker.produce(1, AppendOrigin.CLIENT, 0);
+        Thread.sleep(300);
+        fetch(2, 3);
+        assertEquals(Errors.NONE, error(first));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, -2})
+    void writeDuringACutFailsIfTheLeaderHasMoved(int mode) {
+        report();
+        CompletableFuture<PartitionResponse> first = broker.produce(mode);
+        report();
+        answer(1, false);
+        assertFalse(first.isDone(), "the heartbeat got through before the metadata");
+        broker.publish(broker.electing(2));
+        applied();
+        assertEquals(Errors.NOT_LEADER_OR_FOLLOWER, error(first));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void promiseReturnsSomeTimeAfterTheLastWrite(int mode) {
+        broker.produce(mode);
+        fetch(2, 3);
+        broker.time.sleep((mode == 0 ? EarlyAcks.UNACKNOWLEDGED_MEMORY_MS : EarlyAcks.MEMORY_MS) - 1);
+        assertFalse(report().promises());
+        broker.time.sleep(1);
+        assertTrue(report().allowsFailover());
+    }
+
+    @Test
+    void unreplicatedRecordPreventsThePromiseForGood() {
+        broker.produce(1);
+        broker.time.sleep(10 * EarlyAcks.MEMORY_MS);
+        assertFalse(report().promises());
+        fetch(2, 3);
+        assertTrue(report().allowsFailover());
+    }
+
+    @Test
+    void safeWritesKeepThePromise() {
+        report();
+        broker.produce(-1);
+        var single = broker.addTopic("single", List.of(1)).topicPartition();
+        assertTrue(broker.produceTo(1, AppendOrigin.CLIENT, 0, single).isDone());
+        broker.topicConfig("min.insync.replicas", "2");
+        CompletableFuture<PartitionResponse> quorum = broker.produce(-2);
+        broker.controllerNotes();
+        List.copyOf(broker.partition().quorumGates().electable().committed().members()).stream()
+            .filter(member -> member != 1).forEach(this::fetch);
+        assertEquals(Errors.NONE, error(quorum));
+        assertTrue(report().allowsFailover());
+    }
+
+    @Test
+    void nothingWaitsWithoutEarlyFailover() {
+        settings = FailoverSettings.OFF;
+        assertFalse(report().promises());
+        assertEquals(Errors.NONE, error(broker.produce(1)));
+        settings = FailoverSettings.DEFAULT;
+        broker.publish(LeaderFixture.level(2));
+        assertEquals(AckReport.NONE, report());
+        assertEquals(Errors.NONE, error(broker.produce(1)));
+    }
+
+    @Test
+    void controllerWithoutAnswersDoesNotBlockWrites() {
+        report();
+        CompletableFuture<PartitionResponse> first = broker.produce(1);
+        report();
+        acks.answered(new BrokerHeartbeatResponseData());
+        applied();
+        assertEquals(Errors.NONE, error(first));
+    }
+
+    @Test
+    void requestedPromiseNamesUnreplicatedPartitionsAndStopsEarlyAcknowledgements() {
+        broker.produce(1);
+        report();
+        answer(0, true);
+        assertEquals(1, report().exposed().size());
+        CompletableFuture<PartitionResponse> next = broker.produce(1);
+        answer(0, true);
+        broker.fetch(2, broker.logEnd() - 1);
+        broker.fetch(3, broker.logEnd() - 1);
+        AckReport report = report();
+        assertTrue(report.promises());
+        assertEquals(Set.of(), report.exposed());
+        assertFalse(report.allowsFailover());
+        answer(0, false);
+        assertFalse(next.isDone());
+        report();
+        answer(0, false);
+        assertEquals(Errors.NONE, error(next));
+    }
+}
