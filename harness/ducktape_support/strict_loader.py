@@ -5,20 +5,20 @@ from __future__ import annotations
 import importlib
 import inspect
 import json
-import re
+from collections.abc import Iterable, Sequence
 from pathlib import Path
 from typing import Any
 
 from ducktape.json_serializable import DucktapeJSONEncoder
 from ducktape.tests.loader import LoaderException, TestLoader
-from ducktape.tests.test import Test
 
 from harness.common.wait import describe
+from harness.ducktape_support import left_out
 from harness.ducktape_support.options import LEFT_OUT
 from harness.ducktape_support.own_packages import prefer_own_packages
 from harness.ducktape_support.suites import files_below, files_with_tests
 
-_TEST_METHOD = re.compile(rb"^[ \t]+def (test\w*|\w*_test)\(self", re.MULTILINE)
+_LAZY = (inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction)
 
 
 class StrictLoader(TestLoader):  # type: ignore[misc]  # ducktape has no types
@@ -26,6 +26,8 @@ class StrictLoader(TestLoader):  # type: ignore[misc]  # ducktape has no types
 
     It prints what ducktape leaves out without a word.
     """
+
+    _excluded: Sequence[Path] = ()  # the files that the current suite excludes whole, of which nothing is printed
 
     def _load_test_contexts(self, test_discovery_symbols: Any, base_dir: str | None = None) -> Any:
         if not isinstance(test_discovery_symbols, list):
@@ -43,24 +45,40 @@ class StrictLoader(TestLoader):  # type: ignore[misc]  # ducktape has no types
 
     def _load_test_suite(self, **suite: Any) -> Any:
         # An exclusion that selects nothing hides no test, so it is allowed.
-        excluded = super()._load_test_contexts(suite.pop("excluded", None), suite.get("base_dir"))
-        return self._filter_excluded_test_contexts(super()._load_test_suite(**suite), excluded)
+        symbols, folder = suite.pop("excluded", None) or [], suite["base_dir"]
+        paths = [Path(folder, symbol) for symbol in symbols if "::" not in symbol] if isinstance(symbols, list) else []
+        self._excluded = [file.resolve() for path in paths for file in files_below(path)]
+        excluded = super()._load_test_contexts(symbols, folder)
+        included = super()._load_test_suite(**suite)
+        self._excluded = ()
+        return self._filter_excluded_test_contexts(included, excluded)
 
     def _find_test_files(self, path_or_glob: str) -> Any:
         # ducktape would skip each folder without __init__.py.
         found = files_with_tests(Path(path_or_glob))
-        for file in sorted(set(files_below(Path(path_or_glob))) - set(found)):
-            if file.suffix == ".py" and file.is_file() and _TEST_METHOD.search(file.read_bytes()):
-                print(f"{LEFT_OUT}{file}, because its name is neither test_*.py nor *_test.py", flush=True)
+        _name(left_out.files(Path(path_or_glob), [*found, *self._excluded]))
         return [str(file) for file in found]
 
     def _expand_module(self, module_and_file: Any) -> Any:
-        module = module_and_file.module
-        for _, cls in inspect.getmembers(module, inspect.isclass):
-            is_extended = cls.__module__ == module.__name__ and issubclass(cls, Test) and cls.__subclasses__()
-            if is_extended and any(map(self._is_test_function, filter(inspect.isfunction, vars(cls).values()))):
-                print(f"{LEFT_OUT}{module.__name__}.{cls.__name__}, because only its subclasses run", flush=True)
-        return super()._expand_module(module_and_file)
+        tests = super()._expand_module(module_and_file)
+        if Path(module_and_file.file).resolve() in self._excluded:
+            return tests
+        _name(left_out.definitions(module_and_file.module, tests))
+        first: dict[str, Any] = {}
+        for test in tests:
+            other = first.setdefault(test.test_id, test)
+            if (other.cls, repr(other.injected_args)) != (test.cls, repr(test.injected_args)):
+                _name([f"a second {test.test_id}, because ducktape runs only one test with that id"])
+        return tests
+
+    def _filter_by_unique_test_id(self, contexts: Any) -> Any:
+        tests = super()._filter_by_unique_test_id(contexts)
+        for test in tests:
+            # A test's own decorator may run such a function. Those of ducktape only call it.
+            function = inspect.unwrap(test.function, stop=lambda f: not _is_of_ducktape(f))
+            if not test.ignore and any(is_lazy(function) for is_lazy in _LAZY):
+                raise LoaderException(f"{test.test_id} would pass without running, because it is async or yields")
+        return tests
 
     def _add_top_level_dirs_to_sys_path(self, test_files: list[str]) -> None:
         super()._add_top_level_dirs_to_sys_path(test_files)
@@ -87,6 +105,15 @@ class StrictLoader(TestLoader):  # type: ignore[misc]  # ducktape has no types
         if source is None or not Path(source).samefile(file_path):
             raise LoaderException(f"cannot import {file_path}: {source} has the same module name")
         return imported
+
+
+def _name(tests: Iterable[str]) -> None:
+    for test in tests:
+        print(f"{LEFT_OUT}{test}", flush=True)
+
+
+def _is_of_ducktape(function: Any) -> bool:
+    return str(getattr(function, "__globals__", {}).get("__name__")).startswith("ducktape.")
 
 
 def _import_error(file: Path) -> str:

@@ -63,12 +63,15 @@ def files_with_tests(path: Path) -> list[Path]:
     return [file for file in files_below(path) if _TEST_FILE.fullmatch(file.name)]
 
 
-def files_below(path: Path) -> list[Path]:
+def files_below(path: Path, *, follow_links: bool = False) -> list[Path]:
     """The files below a folder or matching a pattern, without those of hidden folders and installed packages."""
     matches = _matches(path)
     found = [file for file in matches if file.is_file()]
-    for folder, below, names in chain.from_iterable(map(os.walk, matches)):
+    seen = set()
+    for folder, below, names in chain.from_iterable(os.walk(top, followlinks=follow_links) for top in matches):
+        seen.add(Path(folder).resolve())
         below[:] = [name for name in below if not name.startswith(".") and name != "site-packages"]
+        below[:] = [name for name in below if Path(folder, name).resolve() not in seen]
         found += [Path(folder, name) for name in names]
     return sorted(found)
 
