@@ -9,8 +9,8 @@ import typer
 
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import BUILD, install
-from harness.cli.test import results_folder
 from harness.common.errors import RackspanError, usage_error
+from harness.common.junit_report import results_folder
 from harness.distribution.build import build as build_all
 from harness.distribution.build import build_custom
 from harness.distribution.locate import KINDS, find

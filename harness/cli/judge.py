@@ -14,6 +14,7 @@ from harness.benchmark.workload import Workload
 from harness.cli import report
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import BUILD, install
+from harness.common import junit_report
 from harness.common.errors import Exit, usage_error
 from harness.distribution.build import build as build_all
 from harness.distribution.locate import KINDS, find
@@ -43,6 +44,7 @@ def judge_build(
             do="name a build of `rackspan build --patches`, or choose the other side with --against",
         )
     report.check_folder(to)
+    junit_report.start(results)
     progress = ConsoleProgress()
     install(BUILD, progress)
     build_all(progress)
@@ -51,8 +53,12 @@ def judge_build(
         build = replace(build, label=build.home)
     progress.note(f"judging {build.distribution.version} against {base.distribution.version}")
     workloads = [with_lengths(each) for each in benchmarks(build, base, jvm)]
-    page = report.write(judge(build, base, workloads, report.runs_folder(), results, progress), to, progress)
+    folders, suites = judge(build, base, workloads, report.runs_folder(), results, progress)
+    junit_report.write(results, suites | junit_report.UNFINISHED)
+    page = report.write(folders, to, progress)
     reported = json.loads(page.with_name("report.json").read_text(encoding="utf-8"))
+    verdict = junit_report.Case("verdict", name, reported["verdict"]["state"], message=reported["verdict"]["text"])
+    junit_report.write(results, suites | {"Verdict": [verdict]})
     for line in (*reported["build"]["lines"], *reported["warnings"], reported["verdict"]["text"]):
         err.print(line, markup=False)
     out.print(str(page), markup=False)

@@ -22,7 +22,8 @@ from harness.cli.network_rights import acquire_network_rights
 from harness.cli.options import BlockOption, ReportFolderOption, ResultsOption, RoundsOption, WarmupOption
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import BUILD, NETWORKS, install
-from harness.cli.test import report_failures, results_folder
+from harness.cli.test import report_failures
+from harness.common import junit_report
 from harness.common.errors import Exit
 from harness.common.paths import output_root
 from harness.common.progress import Progress
@@ -157,7 +158,7 @@ def run(
 ) -> None:
     """Build, run the outage tests and the latency comparisons on real clusters, and write the report."""
     to = to or output_root() / "build" / "report"
-    folder = (results or results_folder()).resolve()
+    folder = (results or junit_report.results_folder()).resolve()
     with_lengths = partial(Workload.changed, rounds=rounds, seconds=block, warmup=warmup)
     if distribution != "rackspan" or against is not None:
         from harness.cli.judge import judge_build  # as in `compare`
@@ -171,11 +172,17 @@ def run(
 
     far, paused, one_producer = (on_jvm(with_lengths(w), jvm or "quick") for w in shortened())
     report.check_folder(to)
+    if results:
+        junit_report.start(folder)
+    else:
+        junit_report.forget_latest()  # The command may restart for its rights, and then has another folder.
     progress = ConsoleProgress()
     install([*BUILD, NETWORKS], progress)
     build(progress)
     acquire_network_rights()
-    plan = test_stages.total(test_stages.run(plan_stages(folder), folder / "logs", progress, extra=1))
+    stages = test_stages.run(plan_stages(junit_report.start(folder)), folder / "logs", progress, extra=1)
+    junit_report.write(folder, test_stages.suites(stages))
+    plan = test_stages.total(stages)
     rate = TRIAL_RATE if jvm == "quick" else OUTAGE_RATE
     # With Kafka's default timeouts, so that stock Kafka stalls for as long as it does in production.
     spec = parse(THREE_RACKS | {"profile": "kafka-defaults"})

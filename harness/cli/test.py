@@ -28,10 +28,11 @@ from harness.cli.system_packages import (
     SHELLCHECK,
     install,
 )
-from harness.common import seeds
+from harness.common import junit_report, seeds
 from harness.common.errors import Exit, environment_error, usage_error
 from harness.common.installation import is_installed
-from harness.common.paths import output_root, project_root
+from harness.common.junit_report import results_folder
+from harness.common.paths import project_root
 from harness.distribution.build import archive_spark_classes, build, fetch_object_store, gradle
 from harness.ducktape_support.options import Options
 from harness.ducktape_support.session import failures, left_out, read_report
@@ -168,7 +169,9 @@ def test(
     if show:
         _list(chosen if changed or stage else listed)
         return
+    junit_report.start(folder)
     if changed and not chosen:
+        junit_report.write(folder, {})
         out.print("no selected stage depends on a changed file")
         return
     if not suites:
@@ -183,10 +186,12 @@ def test(
         progress.note(tested)
     results = test_stages.run(wanted, folder / "logs", progress, jobs, extra)
     times = test_times.write(folder, results, ready - begin, time.monotonic() - ready)
+    junit = junit_report.write(folder, test_stages.suites(results))
     report_failures(folder)
     if whole and not full and not changed:
         err.print(stage_list.skipped_without_full(listed), markup=False)
     err.print(f"durations of the stages and the slowest tests: {times}", markup=False)
+    err.print(f"JUnit XML: {junit}", markup=False)
     counts = test_stages.total(results)
     if tested:
         err.print(tested, markup=False)
@@ -278,11 +283,6 @@ def _list(listed: list[ListedStage]) -> None:
         for item in listed
     ]
     out.print(table(("STAGE", "BY DEFAULT", "ADDED BY --full", "DEPENDS ON"), rows))
-
-
-def results_folder() -> Path:
-    """A new folder's path for logs and reports of now."""
-    return output_root() / "results" / f"{datetime.now(UTC):%Y%m%dT%H%M%SZ}"
 
 
 def report_failures(folder: Path) -> None:

@@ -9,7 +9,7 @@ import typer
 from harness.cli.options import ResultsOption
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import BUILD, install
-from harness.cli.test import results_folder
+from harness.common import junit_report
 from harness.common.errors import Exit, usage_error
 from harness.common.paths import project_root
 from harness.distribution.build import gradle
@@ -38,17 +38,20 @@ def verify_base(
             raise usage_error(f"base {base} not found", observed=observed, do=do)
     if not known:
         raise usage_error("no base to verify", observed="kafka-patch/bases has no port", do=_PORT)
+    folder = junit_report.start(results).resolve()
+    suites: dict[str, list[junit_report.Case]] = {}
     install(BUILD, progress)
-    folder = (results or results_folder() / "system").resolve()
     failed = False
     gradle(["loadClient"], "build: load client", progress)
     for base in bases or known:
         tasks = ["checkPatches", "checkChanges", "upstreamTests", f"-Pclasses={UPSTREAM}"]
         gradle(tasks, f"{base}: patches, build, changed classes, {UPSTREAM.rpartition('.')[2]}", progress, base)
         distribution = find("rackspan", project_root() / "build" / "bases" / base / "dist")
-        outage = run_suite([OUTAGE], folder, {"distribution": str(distribution.home)}, progress, attempts=2)
+        outage = run_suite([OUTAGE], folder / "system", {"distribution": str(distribution.home)}, progress, attempts=2)
         err.print("\n".join(outage.lines()), markup=False)
+        suites[base] = [junit_report.Case(UPSTREAM, "all tests", "passed"), *outage.cases()]
         failed = failed or bool(outage.failed) or outage.code != Exit.OK
         out.print(str(distribution.home), markup=False)
+    junit_report.write(folder, suites)
     if failed:
         raise typer.Exit(Exit.FAILED)

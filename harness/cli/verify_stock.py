@@ -12,6 +12,7 @@ import typer
 from harness.cli.options import FormatOption
 from harness.cli.output import ConsoleProgress, Format, data, err, out, table
 from harness.cli.system_packages import BUILD, install
+from harness.common import junit_report
 from harness.common.errors import Exit, RackspanError, usage_error
 from harness.common.own_files import require_own
 from harness.common.paths import locked, project_root
@@ -146,6 +147,7 @@ def verify_stock(
             observed=f"--distribution {distribution} and --patched {patched}",
             do="leave out --patched",
         )
+    results = junit_report.start(to, "--out")
     progress = ConsoleProgress()
     install(BUILD, progress)
     build(progress)
@@ -188,7 +190,7 @@ def verify_stock(
             # Without any test it is a base of other classes.
             found = [Row.of(c) for c in comparisons if c.stock.tests or c.patched.tests or c.failure]
             result.classes = sorted([*result.classes, *found], key=lambda r: r.name)
-            result.write(to or store)  # after each batch: it may be interrupted
+            result.write(to or store, finished=False)  # after each batch: it may be interrupted
             for line in [line for row in found for line in (*row.errors, row.failure) if line]:
                 err.print(f"  {line}", markup=False)
     if not result.classes:
@@ -196,6 +198,7 @@ def verify_stock(
             "no tests found", observed=f"no tests in {', '.join(names[:5])}", do="pass classes that contain tests"
         )
     result.write(to or store)
+    junit_report.write(results, result.suites())
     _report(result, form, pipelining)
 
 

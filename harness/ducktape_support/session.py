@@ -16,7 +16,7 @@ import tempfile
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
@@ -27,6 +27,7 @@ from harness.backends.network.netns_support import attempt
 from harness.backends.registry import BACKENDS
 from harness.common.atomic_files import write_aside
 from harness.common.errors import Exit, RackspanError, usage_error
+from harness.common.junit_report import Case, State, as_xml
 from harness.common.paths import output_root, project_root, state_home
 from harness.common.process_tree import children, end_on_signals, end_with_parent
 from harness.common.progress import Progress
@@ -46,12 +47,14 @@ _ENDED = re.compile(r"\]: \w+: (\S+\.\w+\.\w+\S*): (PASS|FAIL|FLAKY|IGNORE)")
 _BEGUN = re.compile(r"\]: \w+: (\S+\.\w+\.\w+\S*): Setting up")
 _PREFIX = re.compile(r"^system_tests\.")
 _ATTEMPT = re.compile(r"runs? [\d, ]+ summary:")  # heads what ducktape reports of a test that was tried again
+_STATES: dict[str, State] = {"PASS": "passed", "FLAKY": "passed", "FAIL": "failed", "IGNORE": "skipped"}
 
 
 @dataclass(frozen=True)
 class TestOutcome:
     """One test: `status` as ducktape names it, FLAKY if it passed at the second attempt only; `why` the first line of
-    its last failure; `folder` its logs and runs; `symbol` and `options` the arguments that repeat it.
+    its last failure; `folder` its logs and runs; `symbol` and `options` the arguments that repeat it; `summary`
+    all that ducktape reports of it.
     """
 
     test: str
@@ -61,6 +64,15 @@ class TestOutcome:
     folder: Path
     symbol: str
     options: tuple[str, ...] = ()
+    summary: str = field(default="", compare=False)
+
+    def case(self) -> Case:
+        """The test for JUnit XML."""
+        method = self.symbol.partition("::")[2].partition("@")[0]
+        module, _, cell = self.test.partition(method)
+        cls, _, name = method.partition(".")
+        message = f"{self.why or 'ignored'}\n{self.summary}\nlogs: {self.folder}"
+        return Case(module + cls, name + cell, _STATES.get(self.status, "unknown"), self.seconds, message)
 
 
 @dataclass(frozen=True)
@@ -80,6 +92,22 @@ class SessionResult:
     def runs(self) -> list[Path]:
         """Run folders that the tests wrote."""
         return sorted(p.parent for p in self.folder.glob("**/runs/*/manifest.json") if "latest" not in p.parts)
+
+    @property
+    def not_run(self) -> list[str]:
+        """Lines that name the tests which were ignored or left out."""
+        return [*(f"ignored: {o.test}" for o in self.outcomes if o.status == "IGNORE"), *left_out(self.folder)]
+
+    def cases(self) -> list[Case]:
+        """The tests for JUnit XML, with those that were left out."""
+        cases = [outcome.case() for outcome in self.outcomes]
+        for line in left_out(self.folder):
+            cases.append(Case("left out", line.removeprefix(LEFT_OUT).partition(", because")[0], "skipped", 0, line))
+        if self.code and not self.failed:
+            cases.append(
+                Case("ducktape", "the session ends", "unknown", 0, f"it ended early; see {self.folder.parent}")
+            )
+        return cases
 
     def lines(self) -> list[str]:
         """The summary for a person: what went wrong first, with where to look and how to run it again."""
@@ -149,7 +177,10 @@ def run_suite(
     _add_repetitions(report, options.to_repeat(globals_), injected=injected)
     outcomes = read_report(report)
     bad = code != 0 or any(o.status == "FAIL" for o in outcomes)
-    return SessionResult(report.parent, tuple(outcomes), Exit.FAILED if bad else Exit.OK)
+    result = SessionResult(report.parent, tuple(outcomes), Exit.FAILED if bad else Exit.OK)
+    # ducktape's own lacks the final checks of clusters, and is no XML if a failure has a control character.
+    write_aside(report.with_suffix(".xml"), as_xml({"system tests": result.cases()}))
+    return result
 
 
 def _under_test(globals_: Mapping[str, Any], progress: Progress) -> dict[str, str]:
@@ -227,7 +258,9 @@ def _outcome(row: Mapping[str, Any], folder: Path) -> TestOutcome:
     symbol = f"{file}::{row['cls_name']}.{row['function_name']}{row.get('cell', '')}"
     seconds = float(row["run_time_seconds"])
     status, logs = str(row["test_status"]).upper(), folder / str(row["relative_results_dir"])
-    return TestOutcome(name, status, seconds, why, logs, symbol, tuple(row.get("options", ())))
+    return TestOutcome(
+        name, status, seconds, why, logs, symbol, tuple(row.get("options", ())), str(row.get("summary", ""))
+    )
 
 
 def _run(command: Sequence[str], log: Path, progress: Progress, more: Mapping[str, str], pipe: int) -> int:

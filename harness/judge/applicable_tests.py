@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from pathlib import Path
 
+from harness.common.junit_report import State
 from harness.common.paths import project_root
 from harness.common.progress import Progress
-from harness.ducktape_support.session import TestOutcome, failures, run_suite
-from harness.judge.check import Build, Result, State
+from harness.ducktape_support.session import SessionResult, failures, run_suite
+from harness.judge.check import Build, Result
 from harness.judge.kafka_tests.patch_tests import run_patch_tests
 from harness.judge.kafka_tests.related_tests import run_related_tests
 from harness.judge.kafka_tests.session import NO_TIME, SuiteResult
@@ -50,21 +52,24 @@ def result_of(found: SuiteResult, if_late: State = "skipped") -> Result:
 def of_system(build: Build, base: Build, folder: Path, progress: Progress) -> Result:
     """Runs system tests on real clusters. A failure is blamed on the build only if the base passes that test."""
 
-    def run(on: Build, tests: Sequence[str], results: Path) -> Sequence[TestOutcome]:
-        return run_suite(tests, results, {"distribution": on.home}, progress, attempts=2).outcomes
+    def run(on: Build, tests: Sequence[str], results: Path) -> SessionResult:
+        return run_suite(tests, results, {"distribution": on.home}, progress, attempts=2)
 
     suites = [str(project_root() / "system_tests" / "suites" / name) for name in _SUITES[build.distribution.kind]]
-    outcomes = run(build, suites, folder / "system")
-    failed = [outcome for outcome in outcomes if outcome.status == "FAIL"]
-    passed = sum(outcome.status in ("PASS", "FLAKY") for outcome in outcomes)
+    session = run(build, suites, folder / "system")
+    result = partial(Result, details=[*failures(session.outcomes), *session.not_run], tests=session.cases())
+    failed = session.failed
+    passed = sum(outcome.status in ("PASS", "FLAKY") for outcome in session.outcomes)
+    if not failed and session.code:
+        return result("unknown", f"{passed} passed, and then ducktape ended early")
     if not failed:
-        return Result("passed" if passed else "unknown", f"{passed} passed", failures(outcomes))
+        return result("passed" if passed else "unknown", f"{passed} passed")
     summary = f"{passed} passed, {len(failed)} failed ({_first([outcome.test for outcome in failed])})"
     if base.distribution.kind == build.distribution.kind:
         on_base = run(base, [outcome.symbol for outcome in failed], folder / "system-on-base")
-        if sum(outcome.status == "FAIL" for outcome in on_base) == len(failed):
-            return Result("unknown", f"{summary}, but also on {base.label}", failures(outcomes))
-    return Result("failed", summary, failures(outcomes))
+        if len(on_base.failed) == len(failed):
+            return result("unknown", f"{summary}, but also on {base.label}")
+    return result("failed", summary)
 
 
 def _first(names: Sequence[str]) -> str:

@@ -3,12 +3,9 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Literal
 
+from harness.common.junit_report import Case, State
 from harness.distribution.locate import Distribution, find
-
-# "unknown": the check could not decide. "skipped": it had nothing to check, or an earlier failure made it pointless.
-State = Literal["passed", "failed", "unknown", "skipped"]
 
 
 @dataclass(frozen=True)
@@ -38,8 +35,16 @@ class Build:
 
 @dataclass(frozen=True)
 class Result:
-    """`summary` is a clause such as "3 of 40 tests failed". `details` name tests, anomalies and logs."""
+    """`summary` is a clause such as "3 of 40 tests failed". `details` name tests, anomalies and logs.
+
+    A check is "skipped" if it had nothing to check, or an earlier failure made it pointless.
+    """
 
     state: State
     summary: str
     details: list[str] = field(default_factory=list)
+    tests: list[Case] = field(default_factory=list)
+
+    def cases(self, name: str) -> list[Case]:
+        """The check's tests, and the check itself."""
+        return [*self.tests, Case("check", name, self.state, message="\n".join([self.summary, *self.details]))]

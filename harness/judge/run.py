@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Sequence
-from dataclasses import asdict
 from functools import partial
 from pathlib import Path
 
@@ -13,6 +12,7 @@ from confluent_kafka import KafkaException
 from harness.benchmark.run import run_bench
 from harness.benchmark.workload import Workload
 from harness.common.errors import RackspanError
+from harness.common.junit_report import Case
 from harness.common.progress import Progress
 from harness.judge import applicable_tests
 from harness.judge.check import Build, Result
@@ -24,8 +24,9 @@ _LOAD = "Load with faults"
 
 def judge(
     build: Build, base: Build, benchmarks: Sequence[Workload], runs: Path, results: Path, progress: Progress
-) -> list[Path]:
-    """Returns the run folders: that of the checks, then those of the benchmarks. Logs of tests go to `results`."""
+) -> tuple[list[Path], dict[str, list[Case]]]:
+    """Returns the run folders, with that of the checks first, and the tests of each check. Logs go to `results`."""
+    suites: dict[str, list[Case]] = {}
     tests: dict[str, Callable[[], Result]] = {
         "Tests in the patches": partial(applicable_tests.of_patches, build, results / "patch-tests", progress),
         "Kafka's tests of the changed classes": partial(applicable_tests.of_kafka, build, results / "kafka", progress),
@@ -47,7 +48,9 @@ def judge(
 
         def record(name: str, result: Result) -> Result:
             progress.note(f"{name}: {result.state}: {result.summary}")
-            checks = [*run.manifest["spec"]["checks"], {"name": name, **asdict(result)}]
+            suites[name] = result.cases(name)
+            check = {"name": name, "state": result.state, "summary": result.summary, "details": result.details}
+            checks = [*run.manifest["spec"]["checks"], check]
             run.update(spec=run.manifest["spec"] | {"checks": checks})
             return result
 
@@ -55,7 +58,7 @@ def judge(
         if record(_LOAD, check_load(build, base, runs, results / "load", progress)).state == "failed":
             # They would wait for their timeouts, and the speed of an unsafe broker means nothing.
             record("Tests and benchmarks", Result("skipped", "not run, because the load with faults failed"))
-            return folders
+            return folders, suites
         for name, test in tests.items():
             try:
                 record(name, test())
@@ -66,7 +69,7 @@ def judge(
                 folders.append(run_bench(runs, workload, campaign=campaign, progress=progress))
             except (RackspanError, KafkaException) as e:
                 record(f"Benchmark {workload.name}", _unknown(e))
-    return folders
+    return folders, suites
 
 
 def _unknown(error: RackspanError | KafkaException) -> Result:

@@ -1,4 +1,4 @@
-"""JUnit XML files: the counts and times of their tests, and the file of a stage without a test framework."""
+"""JUnit XML files: their tests and counts, and the file of a stage without a test framework."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from xml.etree.ElementTree import ParseError
 from junitparser import JUnitXml, JUnitXmlError, TestCase, TestSuite
 
 from harness.common.errors import RackspanError
+from harness.common.junit_report import FILE, Case
 
 
 @dataclass(frozen=True)
@@ -27,39 +28,27 @@ class Counts:
         return f"{self.passed} passed, {self.failed} failed" + (f", {self.skipped} skipped" if self.skipped else "")
 
 
-@dataclass(frozen=True)
-class CaseTime:
-    """One test and the seconds that it took."""
-
-    test: str
-    seconds: float
-
-
 def count(folder: Path, since: float = 0.0) -> Counts:
     """Sums the JUnit XML files below a folder that were written after `since` (seconds since the epoch)."""
     return sum((_counts(suite) for suite in _suites(folder, since)), Counts())
 
 
-def times(folder: Path, since: float = 0.0) -> list[CaseTime]:
-    """The time of each test in the JUnit XML files below a folder that were written after `since`."""
-    return [
-        CaseTime(f"{case.classname or suite.name}.{case.name}", float(case.time or 0.0))
-        for suite in _suites(folder, since)
-        for case in suite
-        if isinstance(case, TestCase)
-    ]
+def cases(folder: Path, since: float = 0.0) -> list[Case]:
+    """The tests of the JUnit XML files below a folder that were written after `since`."""
+    return [Case.of(case, suite.name or "") for suite in _suites(folder, since) for case in suite]
 
 
 def write_cases(folder: Path, title: str, cases: Iterable[TestCase]) -> None:
-    """Writes the cases to `junit.xml` in the folder, where `count` and `times` find them."""
+    """Writes the cases to `junit.xml` in the folder, where `count` and `cases` find them."""
     suite = TestSuite(title)
     suite.add_testcases(list(cases))
     folder.mkdir(parents=True, exist_ok=True)
-    suite.write(str(folder / "junit.xml"))
+    suite.write(str(folder / FILE))
 
 
 def _suites(folder: Path, since: float) -> Iterator[TestSuite]:
-    for file in sorted(folder.rglob("*.xml")):
+    # The report of a whole run repeats those below it.
+    for file in [folder / FILE] if (folder / FILE).is_file() else sorted(folder.rglob("*.xml")):
         # `latest` links of ducktape lead to the same files once more.
         if file.stat().st_mtime >= since and file.resolve() == folder.resolve() / file.relative_to(folder):
             try:

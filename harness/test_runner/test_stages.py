@@ -17,13 +17,14 @@ from pathlib import Path
 import psutil
 
 from harness.common.errors import RackspanError
+from harness.common.junit_report import Case
 from harness.common.paths import project_root
 from harness.common.process_tree import end_with_parent
 from harness.common.progress import Progress, Update
 from harness.common.task_group import TaskGroup
 from harness.test_runner import test_counts
 from harness.test_runner.stage_admission import Admission
-from harness.test_runner.test_counts import CaseTime, Counts
+from harness.test_runner.test_counts import Counts
 
 _TAIL = 60
 
@@ -51,12 +52,18 @@ class StageResult:
     counts: Counts
     wall_seconds: float
     cpu_seconds: float
-    tests: tuple[CaseTime, ...] = ()
+    tests: tuple[Case, ...] = ()
+    own: Case | None = None  # the stage as one test, if no test of its own tells how it ended
 
 
 def total(results: Sequence[StageResult]) -> Counts:
     """The counts of all stages together."""
     return sum((r.counts for r in results), Counts())
+
+
+def suites(results: Sequence[StageResult]) -> dict[str, list[Case]]:
+    """The tests of each stage, for the report of the run."""
+    return {r.name: [*r.tests, *filter(None, [r.own])] for r in results}
 
 
 def run(stages: Sequence[Stage], logs: Path, progress: Progress, jobs: int = 1, extra: int = 0) -> list[StageResult]:
@@ -150,7 +157,7 @@ def _measured_run(stage: Stage, logs: Path, progress: Progress, running: TaskGro
     log = logs / f"{stage.name.replace(' ', '-')}.log"
     cpu = log.with_suffix(".cpu")
     failure = None
-    tests: list[CaseTime] = []
+    tests: list[Case] = []
     counted = Counts()
     try:
         with progress.step(stage.name) as update:
@@ -161,7 +168,7 @@ def _measured_run(stage: Stage, logs: Path, progress: Progress, running: TaskGro
     try:
         if stage.results:
             counted = test_counts.count(stage.results, begin)
-            tests = test_counts.times(stage.results, begin)
+            tests = test_counts.cases(stage.results, begin)
     except RackspanError as e:
         failure = failure or e
     reported = []
@@ -174,7 +181,9 @@ def _measured_run(stage: Stage, logs: Path, progress: Progress, running: TaskGro
         reported.append(f"{stage.name} left no results in {stage.results}")
         counted = Counts(failed=1)
     progress.note("\n  ".join([*reported, f"{stage.name}: {counted}"]))
-    return StageResult(stage.name, counted, wall, _seconds(cpu), tuple(tests))
+    own = Case("stage", stage.name, "failed" if reported else "passed", wall, "\n".join(reported))
+    is_told = stage.results and (not reported or any(test.state in ("failed", "unknown") for test in tests))
+    return StageResult(stage.name, counted, wall, _seconds(cpu), tuple(tests), None if is_told else own)
 
 
 def _execute(stage: Stage, log: Path, cpu: Path, update: Update, running: TaskGroup[_Program]) -> None:

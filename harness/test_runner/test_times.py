@@ -27,13 +27,13 @@ def write(folder: Path, results: Sequence[StageResult], setup_seconds: float, wa
         }
         for r in sorted(results, key=lambda r: -r.wall_seconds)
     ]
-    tests = sorted(((t.seconds, t.test, r.name) for r in results for t in r.tests), reverse=True)[:SLOWEST]
+    tests = sorted(((t.seconds, f"{t.group}.{t.name}", r.name) for r in results for t in r.tests), reverse=True)
     data = {
         "setup_seconds": round(setup_seconds, 1),
         "wall_seconds": round(wall_seconds, 1),
         "cpu_seconds": round(sum(r.cpu_seconds for r in results), 1),
         "stages": stages,
-        "slowest_tests": [{"test": t, "stage": s, "seconds": round(seconds, 1)} for seconds, t, s in tests],
+        "slowest_tests": [{"test": t, "stage": s, "seconds": round(seconds, 1)} for seconds, t, s in tests[:SLOWEST]],
     }
     file = folder / NAME
     write_aside(file, json.dumps(data, indent=2) + "\n")

@@ -8,16 +8,18 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
-from junitparser import Failure, JUnitXml, TestCase, TestSuite
 from pydantic import BaseModel, ConfigDict, Field, ValidationError
 
+from harness.common import junit_report
 from harness.common.atomic_files import write_aside
 from harness.common.errors import usage_error
+from harness.common.junit_report import FILE, SIGNATURE, Case, State
 from harness.common.markdown import table
 from harness.judge.kafka_tests.comparison import ClassComparison
 from harness.judge.kafka_tests.junit import FAILED, PASSED, ClassResult
 
-SIGNATURES = dict.fromkeys(("upstream.md", "upstream.json"), "tests pass on stock") | {"junit.xml": "upstream's tests"}
+SIGNATURES = dict.fromkeys(("upstream.md", "upstream.json"), "tests pass on stock") | {FILE: SIGNATURE}
+_CASE = "same as on stock"
 COLUMNS = ("CLASS", "TESTS", "STOCK", "PATCHED", "SECONDS", "NOTE")
 
 
@@ -132,26 +134,21 @@ class Table(BaseModel):
         """The table for programs."""
         return {**self.model_dump(by_alias=True), "summary": self.summary()}
 
-    def write(self, folder: Path) -> None:
+    def write(self, folder: Path, *, finished: bool = True) -> None:
         """Writes upstream.md, upstream.json and junit.xml."""
         classes = table([c.lower() for c in COLUMNS], [r.cells() for r in self.classes], right=range(1, 5))
         lines = [classes, "", self.summary(), *(f"- not run: {name}: {why}" for name, why in self.skipped.items())]
         write_aside(folder / "upstream.md", "\n".join(lines) + "\n")
         write_aside(folder / "upstream.json", json.dumps(self.data(), indent=2) + "\n")
-        write_aside(folder / "junit.xml", self._junit())
+        junit_report.write(folder, self.suites() | ({} if finished else junit_report.UNFINISHED))
 
-    def _junit(self) -> str:
+    def suites(self) -> dict[str, list[Case]]:
         """A test case a class: it passes if the class does on the patched jars what it does on the official ones."""
-        suite = TestSuite("upstream's tests")
-        suite.add_testcases([_case(row) for row in self.classes])
-        report = JUnitXml()
-        report.add_testsuite(suite)
-        text: bytes = report.tostring()  # type: ignore[no-untyped-call]
-        return text.decode()
+        not_run = [Case(name, _CASE, "skipped", message=why) for name, why in self.skipped.items()]
+        return {"upstream's tests": [*map(_case, self.classes), *not_run]}
 
 
-def _case(row: Row) -> TestCase:
-    case = TestCase("same as on stock", row.name, round(row.patched.seconds, 3))
-    if not row.good:
-        case.result = Failure("\n".join(row.errors) or row.failure)
-    return case
+def _case(row: Row) -> Case:
+    state: State = "failed" if not row.good else "passed" if row.patched.passed else "skipped"
+    message = "\n".join(row.errors) or row.failure or f"none of its tests passed on the patched jars; {row.note}"
+    return Case(row.name, _CASE, state, row.patched.seconds, message)

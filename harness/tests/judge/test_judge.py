@@ -108,6 +108,14 @@ def test_a_system_test_is_blamed_only_if_the_base_passes_it(monkeypatch, acme, b
     assert result.state == state and "RackDown.test" in result.summary
 
 
+def test_system_tests_that_ended_early_have_not_passed(monkeypatch, tmp_path, acme, base):
+    outcome = session.TestOutcome("RackDown.test", "PASS", 1, "", tmp_path, "rack_down_test.py::RackDown.test")
+    ended = session.SessionResult(tmp_path, (outcome,), Exit.FAILED)
+    monkeypatch.setattr(applicable_tests, "run_suite", lambda *_, **__: ended)
+    result = applicable_tests.of_system(acme, base, tmp_path, Progress())
+    assert (result.state, [case.state for case in result.tests]) == ("unknown", ["passed", "unknown"])
+
+
 @pytest.mark.parametrize(("kind", "racks"), [("rackspan", {"min.insync.racks": "2"}), ("stock", {})])
 def test_the_build_its_base_and_the_control_have_equal_clusters_of_their_own(tmp_path, kind, racks):
     build, base = Build("acme", custom_build(tmp_path, [], kind=kind)), Build.named(kind)
@@ -120,9 +128,10 @@ def test_the_build_its_base_and_the_control_have_equal_clusters_of_their_own(tmp
 
 def test_a_failed_load_ends_the_run_and_is_recorded(monkeypatch, tmp_path, acme, base):
     monkeypatch.setattr(run, "check_load", lambda *_: Result("failed", "it lost acknowledged records"))
-    (folder,) = run.judge(acme, base, benchmarks(acme, base, "quick"), tmp_path / "runs", tmp_path, Progress())
+    (folder,), suites = run.judge(acme, base, benchmarks(acme, base, "quick"), tmp_path / "runs", tmp_path, Progress())
     manifest = json.loads((folder / "manifest.json").read_text())
     assert [check["state"] for check in manifest["spec"]["checks"]] == ["failed", "skipped"]
+    assert [case.state for cases in suites.values() for case in cases] == ["failed", "skipped"]
     assert (manifest["state"], manifest["spec"]["build"]["label"]) == ("finished", "acme")
 
 

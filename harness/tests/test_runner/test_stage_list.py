@@ -29,6 +29,7 @@ from harness.test_runner.stage_list import (
     select,
     skipped_without_full,
 )
+from harness.test_runner.test_counts import cases
 from harness.test_runner.test_stages import Stage
 
 LONG = {"tool chain and reproducible build", "package in a clean root", "installed wheel"}
@@ -166,6 +167,11 @@ def prepared(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
     monkeypatch.setattr("harness.cli.test.archive_spark_classes", lambda progress: done.append("archive"))
     monkeypatch.setattr("harness.cli.test.gradle", lambda tasks, label, progress: done.extend(tasks))
     return done
+
+
+def test_each_stage_is_in_the_junit_xml(prepared: list[str], tmp_path: Path) -> None:
+    CliRunner().invoke(app, ["test", "--full"])
+    assert [(case.name, case.state) for case in cases(tmp_path)] == [("good", "passed"), ("bad", "failed")]
 
 
 def test_the_default_runs_its_stages_and_writes_their_times(prepared: list[str], tmp_path: Path) -> None:

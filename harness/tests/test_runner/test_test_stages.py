@@ -154,6 +154,26 @@ def test_old_results_and_links_do_not_count(tmp_path: Path) -> None:
     assert test_counts.count(tmp_path, since=(tmp_path / "session" / "r.xml").stat().st_mtime + 1) == Counts()
 
 
+def test_the_report_of_a_whole_run_replaces_those_below_it(tmp_path: Path) -> None:
+    (tmp_path / "session").mkdir()
+    for file in ("junit.xml", "session/r.xml"):
+        (tmp_path / file).write_text(JUNIT.format(2, 0, 0))
+    assert test_counts.count(tmp_path) == Counts(passed=2)
+
+
+@pytest.mark.parametrize(
+    ("inside", "code", "states"),
+    [("", 0, ["passed"]), ("", 9, ["passed", "failed"]), ("<failure/>", 1, ["failed"]), ("<error/>", 1, ["unknown"])],
+)
+def test_a_stage_is_a_test_if_no_other_shows_its_failure(
+    tmp_path: Path, inside: str, code: int, states: list[str]
+) -> None:
+    xml = f"<testsuite><testcase name='t'>{inside}</testcase></testsuite>"
+    program = f"import time; time.sleep(0.02); open({str(tmp_path / 'r.xml')!r}, 'w').write({xml!r}); exit({code})"
+    results = test_stages.run([Stage("s", [sys.executable, "-c", program], tmp_path)], tmp_path / "logs", Reported())
+    assert [case.state for case in test_stages.suites(results)["s"]] == states
+
+
 def test_results_that_cannot_be_read_are_a_failure(tmp_path: Path) -> None:
     """A stage that is killed leaves half a file."""
     folder = tmp_path / "r"
@@ -208,7 +228,7 @@ def test_times_name_the_longest_stage_and_the_slowest_tests(tmp_path: Path) -> N
     suite = "<testsuite name='s' tests='30'>"
     suite += "".join(f"<testcase classname='a.B' name='t{n}' time='{n}.25'/>" for n in range(30)) + "</testsuite>"
     (tmp_path / "r.xml").write_text(suite)
-    tests = tuple(test_counts.times(tmp_path))
+    tests = tuple(test_counts.cases(tmp_path))
     results = [StageResult("short", Counts(1), 2.0, 3.04), StageResult("long", Counts(30, 1, 2), 60.0, 30.0, tests)]
     data = json.loads(test_times.write(tmp_path, results, 9.0, 61.0).read_text())
     assert data["stages"][0] == {
