@@ -21,7 +21,8 @@ from harness.tests.support.tracked_files import tracked
 
 # Files that only a checkout needs. Everything else must be in the wheel.
 CHECKOUT_ONLY = re.compile(
-    r"\.|docs/|[A-Z]+\.md|rackspan$|Dockerfile|compose\.yaml|requirements\.lock|(\w+|kafka-patch/kpatch)/tests/"
+    r"\.|docs/|[A-Z]+\.md|rackspan$|Dockerfile|compose\.yaml|requirements\.lock"
+    r"|(\w+|kafka-patch/kpatch|system_tests/\w+)/tests/"
 )
 
 

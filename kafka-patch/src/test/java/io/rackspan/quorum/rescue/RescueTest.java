@@ -41,7 +41,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-/** kafka-metadata-rescue.sh on real files. The system tests in system_tests/controllers start the results. */
+/** kafka-metadata-rescue.sh on real files. The system tests in system_tests/operations start the results. */
 final class RescueTest {
 
     @TempDir
