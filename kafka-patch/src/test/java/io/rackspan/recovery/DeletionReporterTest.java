@@ -23,8 +23,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 import io.rackspan.common.Deletion;
 import io.rackspan.metadata.recovery.DeletedRecords;
 import io.rackspan.metadata.recovery.DeletionReports;
+import io.rackspan.storage.LogStart;
 
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -169,5 +172,19 @@ final class DeletionReporterTest extends LogOnDisk {
         reporter = new DeletionReporter(this::image, name -> partition, () -> { }, time.scheduler);
         respond(2, 0);
         assertEquals(List.of(DELETION), heartbeat());
+    }
+
+    @Test
+    void aDeletionWhoseFileCannotBeWrittenTakesEffectButFailsUntilItIs() throws IOException {
+        delete(LogStartOffsetIncrementReason.SegmentDeletion, 1, 2, 3);
+        Path file = Files.createDirectory(log.dir().toPath().resolve(LogStart.FILE_NAME));
+        log.maybeIncrementLogStartOffset(6, LogStartOffsetIncrementReason.ClientRecordDeletion);
+        fetch(2, 6);
+        fetch(3, 6);
+        assertEquals(6, log.logStartOffset());
+        assertEquals(Errors.KAFKA_STORAGE_ERROR, respond(6, Integer.MAX_VALUE).getNow(null));
+        Files.delete(file);
+        assertEquals(Errors.NONE, respond(6, Integer.MAX_VALUE).getNow(null));
+        assertEquals(6, LogStart.readAll(log.dir().getParentFile()).get(log.dir()).deletion().offset());
     }
 }

@@ -57,6 +57,7 @@ public final class LogStart {
     private final UnifiedLog log;
     private volatile Stored stored = Stored.NONE;
     private volatile Deletion flushed = Deletion.NONE;
+    private volatile boolean hasFailed;
 
     public LogStart(UnifiedLog log) {
         this.log = log;
@@ -133,7 +134,7 @@ public final class LogStart {
         write(new Stored(new Deletion(log.logStartOffset(), log.latestEpoch().orElse(-1)), byClient));
     }
 
-    private void write(Stored next) {
+    private synchronized void write(Stored next) {
         stored = next;
         ByteBuffer bytes = ByteBuffer.allocate(FILE_BYTES).putLong(next.deletion().offset())
             .putInt(next.deletion().leaderEpoch()).put((byte) (next.byClient() ? 1 : 0));
@@ -141,14 +142,26 @@ public final class LogStart {
             // Overwriting in place never leaves an empty file.
             Files.write(file(), bytes.putInt(checksum(bytes)).array(), StandardOpenOption.CREATE,
                 StandardOpenOption.WRITE);
+            hasFailed = false;
         } catch (IOException e) {
-            warn(e);
+            fail(e);
         }
     }
 
-    /** Makes the stored deletion survive a power cut. Call it without the log's lock. */
-    public void flush() {
+    /** The deletion may have freed the space that its file needs. */
+    private synchronized boolean isWritten() {
+        if (hasFailed) {
+            write(stored);
+        }
+        return !hasFailed;
+    }
+
+    /** Makes the stored deletion survive a power cut, or returns false. Call it without the log's lock. */
+    public boolean flush() {
         Deletion current = stored.deletion();
+        if (!isWritten()) {
+            return false;
+        }
         try {
             if (!current.equals(flushed)) {
                 Utils.flushFileIfExists(file());
@@ -157,8 +170,10 @@ public final class LogStart {
                 }
                 flushed = current;
             }
+            return true;
         } catch (IOException e) {
-            warn(e);
+            fail(e);
+            return false;
         }
     }
 
@@ -171,15 +186,17 @@ public final class LogStart {
     }
 
     /** Kafka stores the log start at a shutdown, so a closed log needs no file. */
-    public void remove() throws IOException {
+    public synchronized void remove() throws IOException {
+        hasFailed = false;
         stored = Stored.NONE;
         flushed = Deletion.NONE;
         Files.deleteIfExists(file());
     }
 
-    private void warn(IOException e) {
+    private void fail(IOException e) {
+        hasFailed = true;
         LOG.warn("Cannot write {}: {}. If this broker crashes before its next checkpoint, deleted records may become "
-            + "readable again.", file(), e.toString());
+            + "readable again. DeleteRecords fails until the file can be written.", file(), e.toString());
     }
 
     private static int checksum(ByteBuffer bytes) {

@@ -31,7 +31,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -125,12 +124,13 @@ public final class DeletionReporter implements MetadataPublisher {
      */
     public void respond(Map<TopicPartition, DeleteRecordsPartitionStatus> results, long timeoutMs, Runnable response) {
         List<CompletableFuture<Void>> outcomes = new ArrayList<>();
-        CompletableFuture<Void> flushed = flush(results.keySet());
+        CompletableFuture<List<TopicPartition>> unflushed = flush(results.keySet());
         results.forEach((name, status) -> {
             DeleteRecordsPartitionResult result = status.responseStatus();
             if (result.errorCode() == Errors.NONE.code() && status.requiredOffset() > 0) {
                 CompletableFuture<Errors> settled = settle(new Awaited(name, status.requiredOffset()));
-                outcomes.add(settled.thenCombine(flushed, (error, __) -> error)
+                outcomes.add(settled
+                    .thenCombine(unflushed, (error, all) -> all.contains(name) ? Errors.KAFKA_STORAGE_ERROR : error)
                     .completeOnTimeout(Errors.REQUEST_TIMED_OUT, Math.max(MIN_HOLD_MS, timeoutMs), MILLISECONDS)
                     .whenComplete((error, failure) -> held.remove(settled))
                     .thenAccept(error -> result.setErrorCode(error.code()).setLowWatermark(
@@ -143,11 +143,14 @@ public final class DeletionReporter implements MetadataPublisher {
         CompletableFuture.allOf(outcomes.toArray(CompletableFuture<?>[]::new)).thenRun(response);
     }
 
-    private CompletableFuture<Void> flush(Collection<TopicPartition> names) {
-        List<LogStart> starts = names.stream().map(partitions).map(DeletionReporter::leaderLog).filter(Objects::nonNull)
-            .flatMap(log -> log.observer().start().stream()).toList();
-        return starts.isEmpty() ? CompletableFuture.completedFuture(null) : CompletableFuture.runAsync(
-            () -> starts.forEach(LogStart::flush), task -> scheduler.scheduleOnce("flush-log-starts", task));
+    /** Completes with the partitions whose deletion could not be stored. */
+    private CompletableFuture<List<TopicPartition>> flush(Collection<TopicPartition> names) {
+        Map<TopicPartition, LogStart> starts = new HashMap<>();
+        names.forEach(name -> Optional.ofNullable(leaderLog(partitions.apply(name)))
+            .flatMap(log -> log.observer().start()).ifPresent(start -> starts.put(name, start)));
+        return starts.isEmpty() ? CompletableFuture.completedFuture(List.of()) : CompletableFuture.supplyAsync(
+            () -> starts.keySet().stream().filter(name -> !starts.get(name).flush()).toList(),
+            task -> scheduler.scheduleOnce("flush-log-starts", task));
     }
 
     private CompletableFuture<Errors> settle(Awaited deletion) {
