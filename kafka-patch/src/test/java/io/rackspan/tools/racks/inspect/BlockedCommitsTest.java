@@ -68,6 +68,31 @@ final class BlockedCommitsTest {
     }
 
     @Test
+    void stopAndLossOfTheOnlyReplicaInASiteBlockCommits() throws Exception {
+        Partition uneven = Views.partition(List.of(1, 2, 3));
+        Loss third = Loss.ofBrokers(List.of(3));
+        ClusterView view = view(STRICT, Map.of(), uneven);
+        assertEquals(List.of(List.of()),
+            StopCheck.obstacles(view, third).stream().map(StopCheck.Obstacle::waitFor).toList());
+        CapturedOutput lost = whatIf(view, third);
+        assertEquals(1, lost.exitCode());
+        lost.assertContains("commits on 1 topic are rejected", "too few racks in " + OFFSETS, "payments");
+
+        Degrade degrade = new Degrade(1, "2", Instant.EPOCH, Instant.EPOCH.plusSeconds(60), "me", "test");
+        for (ClusterView fine : List.of(view(STRICT, Map.of(), HEALTHY), view(Map.of(), Map.of(), uneven),
+                view(STRICT, Map.of(Views.MIN_RACKS, "1"), uneven),
+                view(Map.of(Views.MIN_RACKS, "1", Degrade.NAME, degrade.toString()), Map.of(), uneven))) {
+            assertEquals(List.of(), StopCheck.obstacles(fine, third));
+            whatIf(fine, third).assertOmits("are rejected");
+        }
+        assertEquals(List.of(), StopCheck.obstacles(view(STRICT, Map.of(), MISPLACED), Loss.ofBrokers(List.of(2))));
+    }
+
+    private static CapturedOutput whatIf(ClusterView view, Loss loss) throws Exception {
+        return CapturedOutput.of(false, output -> WhatIfVerb.run(view, view.topics().values(), List.of(loss), output));
+    }
+
+    @Test
     void auditRequiresTheRacksOfTheStrictestTopic() {
         assertEquals(PlacementAudit.Kind.TOO_FEW_RACKS,
             new PlacementAudit(view(STRICT, Map.of(), MISPLACED), 1).findings(List.of(OFFSETS)).get(0).kind());

@@ -7,7 +7,11 @@ import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 import static org.apache.kafka.common.internals.Topic.GROUP_METADATA_TOPIC_NAME;
 import static org.apache.kafka.common.internals.Topic.TRANSACTION_STATE_TOPIC_NAME;
@@ -27,6 +31,11 @@ public final class CommitLogs {
     private final List<Shortage> shortages = new ArrayList<>();
 
     public CommitLogs(ClusterView view) {
+        this(view, List.of());
+    }
+
+    /** The state without these brokers. A partition that loses its whole ISR has a worse problem, and is left out. */
+    public CommitLogs(ClusterView view, Collection<Integer> lost) {
         this.view = view;
         List<Topic> logs = InternalTopics.NAMES.stream().filter(name -> isInternal(name))
             .filter(view.topics()::containsKey).map(view.topics()::get).toList();
@@ -36,8 +45,9 @@ public final class CommitLogs {
         for (Topic log : logs) {
             int required = required(log);
             for (Partition partition : log.partitions()) {
-                int inSync = Math.max(1, view.span(partition.isr()));
-                if (partition.leader() >= 0 && inSync < required) {
+                List<Integer> isr = partition.isr().stream().filter(id -> !lost.contains(id)).toList();
+                int inSync = Math.max(1, view.span(isr));
+                if (partition.leader() >= 0 && !isr.isEmpty() && inSync < required) {
                     shortages.add(new Shortage(log, partition, inSync, view.span(partition.replicas()) <= inSync));
                 }
             }
@@ -47,6 +57,13 @@ public final class CommitLogs {
     /** The racks that the strictest commits need in this topic, ignoring degrades; 1 if it holds no commits. */
     public int required(Topic log) {
         return isInternal(log.name()) ? Math.min(strictest, InternalTopics.commitRacksLimit(log.own())) : 1;
+    }
+
+    /** The numbers of racks that the commits on some topic need now, so a degrade counts. */
+    public NavigableSet<Integer> racksInForce() {
+        return view.topics().values().stream().filter(topic -> !InternalTopics.contains(topic.name()))
+            .map(topic -> reachable(topic, view.settings(topic).minRacks()))
+            .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** The partitions that reject some commits, ignoring degrades. */

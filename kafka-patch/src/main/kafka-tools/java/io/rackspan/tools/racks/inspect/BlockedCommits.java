@@ -3,6 +3,7 @@ package io.rackspan.tools.racks.inspect;
 
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Topic;
+import io.rackspan.prediction.Loss;
 import io.rackspan.tools.racks.common.CommitLogs;
 import io.rackspan.tools.racks.common.CommitLogs.Shortage;
 import io.rackspan.tools.racks.common.Impact;
@@ -24,6 +25,23 @@ record BlockedCommits(ClusterView view, List<Topic> topics, List<Shortage> cause
         return new BlockedCommits(view, topics, logs.shortages());
     }
 
+    /** The topics that would still accept writes after a loss, given their predictions for it. */
+    static BlockedCommits after(ClusterView view, Loss loss, List<Impact> impacts) {
+        CommitLogs logs = new CommitLogs(view, loss.brokers());
+        List<Topic> topics = impacts.stream().filter(impact -> !logs.blockingNow(impact.topic()).isEmpty()
+            && impact.predictions().stream().noneMatch(Impact::lacksReplicas)).map(Impact::topic).toList();
+        return new BlockedCommits(view, topics, logs.shortages());
+    }
+
+    List<String> names() {
+        return topics.stream().map(Topic::name).toList();
+    }
+
+    String finding() {
+        return "commits are rejected: too few racks in "
+            + String.join(", ", causes.stream().map(cause -> cause.log().name()).distinct().sorted().toList());
+    }
+
     /** The part of the first line of status. */
     Optional<String> clause() {
         return topics.isEmpty() ? Optional.empty()
@@ -31,8 +49,8 @@ record BlockedCommits(ClusterView view, List<Topic> topics, List<Shortage> cause
     }
 
     void addFindings(Report report) {
-        String logs = String.join(", ", causes.stream().map(cause -> cause.log().name()).distinct().sorted().toList());
-        topics.forEach(topic -> report.finding("commits are rejected: too few racks in " + logs, topic.name()));
+        String text = finding();
+        names().forEach(topic -> report.finding(text, topic));
     }
 
     /** @param suggestsDegrade false if the report has that step already */

@@ -16,7 +16,7 @@ import io.rackspan.prediction.LeaderRule.Refusal;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.function.ToIntFunction;
+import java.util.NavigableSet;
 import java.util.stream.Stream;
 
 /** Finds what would suffer from a clean shutdown of brokers: what works now and would not, and what waits for replicas already. */
@@ -57,21 +57,22 @@ public final class StopCheck {
         return found;
     }
 
-    /** Waits for the replicas of an internal partition without which the stop would block commits on strict topics. */
+    /** The partitions of internal topics that accept the commits on some topic now, and would reject them. */
     private static void addCommitLogs(List<Obstacle> found, ClusterView view, Loss loss) {
-        CommitLogs logs = new CommitLogs(view);
-        ToIntFunction<List<Integer>> left = replicas -> view.span(replicas.stream().filter(id -> !loss.has(id)).toList());
-        for (Topic topic : view.topics().values()) {
-            int required = logs.required(topic);
+        CommitLogs logs = new CommitLogs(view, loss.brokers());
+        NavigableSet<Integer> inForce = logs.racksInForce();
+        for (CommitLogs.Shortage shortage : logs.shortages()) {
+            Integer next = inForce.higher(shortage.inSync());
+            int required = next == null ? 0 : Math.min(next, logs.required(shortage.log()));
+            Partition partition = shortage.partition();
             // If the topic itself requires those racks, its writes are an obstacle already.
-            if (required <= view.declaredMinRacks(topic))
+            if (required <= view.settings(shortage.log()).minRacks() || required > view.span(partition.isr()))
                 continue;
-            for (Partition partition : topic.partitions())
-                if (view.span(partition.isr()) >= required && left.applyAsInt(partition.isr()) < required
-                        && left.applyAsInt(partition.replicas()) >= required)
-                    found.add(new Obstacle(topic.name(), partition.index(), Verdict.NO,
-                        "commits on topics that require " + required + " racks would be rejected",
-                        partition.replicas().stream().filter(id -> !partition.isr().contains(id) && !loss.has(id)).toList()));
+            List<Integer> rest = partition.replicas().stream().filter(id -> !loss.has(id)).toList();
+            boolean waitHelps = view.span(rest) >= required;
+            found.add(new Obstacle(shortage.log().name(), partition.index(), Verdict.NO,
+                "commits on topics that require " + required + " racks would be rejected",
+                rest.stream().filter(id -> waitHelps && !partition.isr().contains(id)).toList()));
         }
     }
 

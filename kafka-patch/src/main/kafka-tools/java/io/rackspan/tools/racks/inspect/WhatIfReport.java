@@ -37,11 +37,14 @@ final class WhatIfReport {
         this.output = output;
     }
 
-    void add(Loss loss, Verdict answer, Verdict quorum, List<Impact> impacts) {
-        List<Finding> findings = Impact.problems(impacts).stream()
-            .map(impact -> new Finding(impact.describe(), impact.topic().name())).toList();
+    void add(Loss loss, Verdict answer, Verdict quorum, List<Impact> impacts, BlockedCommits commits) {
+        List<Finding> findings = new ArrayList<>();
+        Impact.problems(impacts).forEach(impact -> findings.add(new Finding(impact.describe(), impact.topic().name())));
+        String blocked = commits.finding();
+        commits.names().forEach(topic -> findings.add(new Finding(blocked, topic)));
+        String effect = commits.clause().map(clause -> clause + "; ").orElse("") + effect(quorum, impacts);
         List<List<Object>> rows = output.isVerbose() ? impacts.stream().map(WhatIfReport::row).toList() : List.of();
-        cases.add(new Case(words(loss), answer, quorum, effect(quorum, impacts), findings, rows));
+        cases.add(new Case(words(loss), answer, quorum, effect, findings, rows));
     }
 
     void print() {

@@ -33,10 +33,11 @@ import java.util.concurrent.ExecutionException;
 /** what-if: what is writable, readable, electable and safe when racks or brokers are lost. */
 public final class WhatIfVerb implements Verb {
 
-    private record Scenario(Loss loss, Verdict quorum, List<Impact> topics) {
+    private record Scenario(Loss loss, Verdict quorum, List<Impact> topics, BlockedCommits commits) {
 
         Verdict answer() {
-            return topics.stream().flatMap(topic -> topic.predictions().stream()).map(Prediction::fine).reduce(quorum, Verdict::and);
+            return topics.stream().flatMap(topic -> topic.predictions().stream()).map(Prediction::fine)
+                .reduce(quorum, Verdict::and).and(Verdict.of(commits.topics().isEmpty()));
         }
     }
 
@@ -99,7 +100,7 @@ public final class WhatIfVerb implements Verb {
             if (output.isJson())
                 documents.add(document(view, scenario, output.restricted(output.confirm(scenario.answer(), loss.brokers())), brief));
             else
-                report.add(loss, scenario.answer(), scenario.quorum, scenario.topics);
+                report.add(loss, scenario.answer(), scenario.quorum, scenario.topics, scenario.commits);
         }
         answer = output.confirm(answer, brief ? List.of() : losses.get(0).brokers());
         if (output.isJson()) {
@@ -116,9 +117,10 @@ public final class WhatIfVerb implements Verb {
 
     private static Scenario scenario(ClusterView view, Collection<Topic> topics, Loss loss) {
         Verdict quorum = Quorum.after(view, loss);
-        return new Scenario(loss, quorum, topics.stream().map(topic -> new Impact(view, topic,
+        List<Impact> impacts = topics.stream().map(topic -> new Impact(view, topic,
             topic.partitions().stream().map(partition -> BlockedDisks.apply(view, topic, partition,
-                Predictor.predict(view, topic, partition, loss, quorum))).toList())).toList());
+                Predictor.predict(view, topic, partition, loss, quorum))).toList())).toList();
+        return new Scenario(loss, quorum, impacts, BlockedCommits.after(view, loss, impacts));
     }
 
     /** With `brief` only partitions that suffer, as for many scenarios. */
@@ -136,6 +138,7 @@ public final class WhatIfVerb implements Verb {
         }
         found.put("topics", topics);
         found.put("partitions", partitions);
+        found.put("blockedCommits", scenario.commits.names());
         return found;
     }
 }
