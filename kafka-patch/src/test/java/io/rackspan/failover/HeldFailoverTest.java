@@ -2,9 +2,11 @@
 package io.rackspan.failover;
 
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.controller.SimulatedController;
 import org.apache.kafka.server.common.TopicIdPartition;
 
 import io.rackspan.config.FailoverSettings;
+import io.rackspan.protocol.Electable;
 
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -13,8 +15,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -177,6 +181,76 @@ final class HeldFailoverTest {
         assertNothingHappened();
         leader.exposed = replicates ? Set.of() : leader.exposed;
         cluster.run(replicates ? 250 : 1000);
+        assertEquals(List.of(2), cluster.elected);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void leaderStaysWhileAnotherBrokerGetsWritesWithAcks0ForItsTopic(Fault fault) {
+        cluster.broker(2).earlyTopics = List.of(SimulatedController.TOPIC);
+        cluster.broker(2).unanswered = List.of(SimulatedController.TOPIC);
+        suffer(fault);
+        assertNothingHappened();
+        cluster.broker(2).unanswered = CLICKS;
+        cluster.run(LONG_MS);
+        assertEquals(List.of(2), cluster.elected);
+    }
+
+    @Test
+    void fullLeaderWithAcks0Stays() {
+        leader.earlyTopics = List.of(SimulatedController.TOPIC);
+        leader.unanswered = leader.earlyTopics;
+        cluster.lowSpace = List.of(new LowSpace(1, "/data", TimedBroker.directory(1), 1, 2, true));
+        cluster.run(LONG_MS);
+        assertNothingHappened();
+    }
+
+    @Test
+    void standbyControllerWithUncleanElectionsCountsUntilItIsRetired() {
+        cluster.failover.registerController(8, Map.of(UNCLEAN, "false"));
+        cluster.run(1000);
+        assertFalse(leader.answer.isUnclean());
+        cluster.failover.registerController(9, Map.of(UNCLEAN, "TRUE"));
+        cluster.run(1000);
+        assertTrue(leader.answer.isUnclean());
+        cluster.pause(3);
+        cluster.run(LONG_MS);
+        assertNothingHappened();
+        cluster.failover.retireController(9);
+        cluster.run(1000);
+        assertEquals(List.of(3), cluster.fenced);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void reassignmentWaitsForEarlyWritesForALimitedTime(boolean replicates) {
+        exposeRecords();
+        cluster.controller.reassign(0, List.of(2, 3));
+        cluster.run(3500);
+        assertNothingHappened();
+        leader.exposed = replicates ? Set.of() : leader.exposed;
+        cluster.run(replicates ? 250 : 1000);
+        assertEquals(List.of(2), cluster.elected);
+        assertArrayEquals(new int[] {2, 3}, cluster.partition(0).replicas);
+    }
+
+    @Test
+    void nextControllerEndsAReassignmentThatWaitsAfterItsCopy() {
+        cluster.controller.reassign(0, List.of(1, 2));
+        cluster.elected.clear();
+        exposeRecords();
+        assertFalse(leader.answer.wantsPromise());
+        cluster.controller.reassign(0, List.of(2, 3));
+        cluster.run(LONG_MS);
+        assertFalse(leader.answer.wantsPromise(), "writes must not wait during the copy");
+        cluster.alterIsr(0, List.of(1, 2, 3), Electable.NONE);
+        cluster.run(1000);
+        assertNothingHappened();
+        cluster.takeOver(FailoverSettings.DEFAULT);
+        cluster.run(1000);
+        assertNothingHappened();
+        leader.exposed = Set.of();
+        cluster.run(500);
         assertEquals(List.of(2), cluster.elected);
     }
 }

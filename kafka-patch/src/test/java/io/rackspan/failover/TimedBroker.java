@@ -45,6 +45,7 @@ final class TimedBroker implements AutoCloseable {
     long lastHeartbeatMs;
     /** The topics with early writes; null for a build that does not report them. */
     List<String> earlyTopics = List.of();
+    List<String> unanswered = List.of();
     Set<TopicIdPartition> exposed = Set.of();
     boolean isUnclean;
     boolean wantsShutDown;
@@ -94,7 +95,7 @@ final class TimedBroker implements AutoCloseable {
         if (earlyTopics != null) {
             boolean promises =
                 answer.wantsPromise() || earlyTopics.isEmpty() && !ContactReport.in(heartbeat).settings().isOff();
-            new AckReport(time.milliseconds(), promises, exposed, earlyTopics, isUnclean).into(heartbeat);
+            new AckReport(time.milliseconds(), promises, exposed, earlyTopics, unanswered, isUnclean).into(heartbeat);
         }
         return heartbeat;
     }

@@ -80,7 +80,7 @@ final class Verdicts {
                 int ms = isAccused.test(other.id()) == isAccused.test(from.id()) ? 0 : silentMs;
                 return new ContactReport.Contact(other.id(), other.epoch(), ms, ms);
             }).toList()).into(heartbeat);
-        new AckReport(0, true, Set.of(), List.of(), false).into(heartbeat);
+        new AckReport(0, true, Set.of(), List.of(), List.of(), false).into(heartbeat);
         return heartbeat;
     }
 }

@@ -106,6 +106,23 @@ final class MarkerSafetyTest {
     }
 
     @Test
+    void coordinatorThatCannotReadItsWholeLogServesNothing() {
+        add(DATA);
+        replicate();
+        log.unreadable = log.end();
+        commit();
+        log.replicate(log.end());
+        failOver();
+        List<Errors> responses = new ArrayList<>();
+        coordinator.end(ID, producer, TransactionResult.ABORT, TransactionVersion.TV_2,
+            (error, next) -> responses.add(error));
+        assertEquals(List.of(Errors.NOT_COORDINATOR), responses);
+        log.unreadable = Long.MAX_VALUE;
+        failOver();
+        assertEquals(List.of(DATA), sentMarkers());
+    }
+
+    @Test
     void heldMarkersOfAFormerEpochAreDropped() {
         add(DATA);
         replicate();

@@ -63,6 +63,8 @@ final class ReplicatedLog {
 
     /** True while the callback of a failed append runs. */
     boolean isFailing;
+    /** The offset at which a read fails. */
+    long unreadable = Long.MAX_VALUE;
 
     /** Runs inside each append, before the replica manager returns. */
     Consumer<TransactionMetadata> duringAppend = change -> { };
@@ -160,7 +162,11 @@ final class ReplicatedLog {
     }
 
     private FetchDataInfo read(long offset) {
-        SimpleRecord[] records = entries.stream().skip(offset).map(Entry::bytes).toArray(SimpleRecord[]::new);
+        if (offset >= unreadable) {
+            throw new IllegalStateException("unreadable");
+        }
+        SimpleRecord[] records = entries.stream().limit(unreadable).skip(offset).map(Entry::bytes)
+            .toArray(SimpleRecord[]::new);
         return new FetchDataInfo(new LogOffsetMetadata(offset),
             MemoryRecords.withRecords(offset, Compression.NONE, records));
     }

@@ -14,19 +14,20 @@ import java.util.Set;
  * What a broker could lose if its leaders moved. An <em>early</em> write is one that succeeds before it is replicated.
  * The report travels in a tagged field of the heartbeat, with all components in their order.
  *
- * @param sequence  grows with each heartbeat of the process, so that a delayed one cannot renew a promise
- * @param promises  true if the broker acknowledges no write early until a later report has its {@link AckAnswer}
- * @param exposed   with a promise, the partitions that have early writes above the high watermark
- * @param topics    the topics with such or with recent early writes, up to {@link #MAX_TOPICS}
- * @param isUnclean the broker's own default of unclean.leader.election.enable
+ * @param sequence   grows with each heartbeat of the process, so that a delayed one cannot renew a promise
+ * @param promises   true if the broker acknowledges no write early until a later report has its {@link AckAnswer}
+ * @param exposed    with a promise, the partitions that have early writes above the high watermark
+ * @param topics     the topics with such or with recent early writes, up to {@link #MAX_TOPICS}
+ * @param unanswered those of them with recent writes with acks=0, up to the same number
+ * @param isUnclean  the broker's own default of unclean.leader.election.enable
  */
 public record AckReport(long sequence, boolean promises, Set<TopicIdPartition> exposed, List<String> topics,
-                        boolean isUnclean) {
+                        List<String> unanswered, boolean isUnclean) {
 
     public static final int MAX_TOPICS = 10;
 
     /** Stands for a heartbeat without the field, which promises nothing. */
-    public static final AckReport NONE = new AckReport(-1, false, Set.of(), List.of(), false);
+    public static final AckReport NONE = new AckReport(-1, false, Set.of(), List.of(), List.of(), false);
 
     private static final TaggedField FIELD = new TaggedField(10_050);
 
@@ -34,7 +35,8 @@ public record AckReport(long sequence, boolean promises, Set<TopicIdPartition> e
         return FIELD.read(heartbeat, NONE, in -> new AckReport(in.readLong(), in.readBoolean(),
             Set.copyOf(TaggedField.readList(in, each ->
                 new TopicIdPartition(new Uuid(each.readLong(), each.readLong()), each.readInt()))),
-            TaggedField.readList(in, each -> each.readUTF()), in.readBoolean()));
+            TaggedField.readList(in, each -> each.readUTF()), TaggedField.readList(in, each -> each.readUTF()),
+            in.readBoolean()));
     }
 
     public void into(BrokerHeartbeatRequestData heartbeat) {
@@ -47,6 +49,7 @@ public record AckReport(long sequence, boolean promises, Set<TopicIdPartition> e
                 to.writeInt(id.partitionId());
             });
             TaggedField.writeList(out, topics, (topic, to) -> to.writeUTF(topic));
+            TaggedField.writeList(out, unanswered, (topic, to) -> to.writeUTF(topic));
             out.writeBoolean(isUnclean);
         });
     }
@@ -59,5 +62,10 @@ public record AckReport(long sequence, boolean promises, Set<TopicIdPartition> e
     /** True if a move of this leader loses no acknowledged record. */
     public boolean allowsMove(TopicIdPartition partition) {
         return promises && !exposed.contains(partition);
+    }
+
+    /** True if any topic may have writes with acks=0, because the report has no room for more. */
+    public boolean omitsUnanswered() {
+        return unanswered.size() >= MAX_TOPICS;
     }
 }

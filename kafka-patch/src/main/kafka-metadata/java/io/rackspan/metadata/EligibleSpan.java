@@ -10,6 +10,7 @@ import org.apache.kafka.metadata.Replicas;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.IntFunction;
+import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 
 /**
@@ -20,14 +21,16 @@ import java.util.stream.IntStream;
 public final class EligibleSpan {
 
     /** The rule of level 0 of rackspan.version, which counts no racks. */
-    public static final EligibleSpan STOCK = new EligibleSpan(1, broker -> null);
+    public static final EligibleSpan STOCK = new EligibleSpan(1, broker -> null, () -> 1);
 
     private final int minRacks;
     private final IntFunction<String> rackOf;
+    private final IntSupplier commitRacks;
 
-    private EligibleSpan(int minRacks, IntFunction<String> rackOf) {
+    private EligibleSpan(int minRacks, IntFunction<String> rackOf, IntSupplier commitRacks) {
         this.minRacks = minRacks;
         this.rackOf = rackOf;
+        this.commitRacks = commitRacks;
     }
 
     /**
@@ -36,7 +39,16 @@ public final class EligibleSpan {
      * @param rackOf   the rack of a registered broker, {@link BrokerRacks#UNNAMED} if it has none; null if it is not registered
      */
     public static EligibleSpan of(short level, int minRacks, IntFunction<String> rackOf) {
-        return level > 0 ? new EligibleSpan(minRacks, rackOf) : STOCK;
+        return level > 0 ? new EligibleSpan(minRacks, rackOf, () -> 1) : STOCK;
+    }
+
+    /** The same for an internal topic whose commits need that many racks, which only a reassignment asks for. */
+    public EligibleSpan withCommitRacks(IntSupplier racks) {
+        return new EligibleSpan(minRacks, rackOf, racks);
+    }
+
+    public int commitRacks() {
+        return commitRacks.getAsInt();
     }
 
     /** The min.insync.replicas of a partition with these replicas. */

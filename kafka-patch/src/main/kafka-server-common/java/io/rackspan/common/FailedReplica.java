@@ -38,7 +38,7 @@ public record FailedReplica(String topic, int partition, String error) {
         var failed = errors.get().entrySet().stream().limit(MAX_REPLICAS).toList();
         if (!failed.isEmpty()) {
             FIELD.write(response, failed, (all, out) -> TaggedField.writeList(out, all, (replica, to) -> {
-                String error = replica.getValue().toString();
+                String error = String.valueOf(replica.getValue());
                 to.writeUTF(replica.getKey().topic());
                 to.writeInt(replica.getKey().partition());
                 to.writeUTF(error.substring(0, Math.min(error.length(), MAX_ERROR_CHARS)));

@@ -6,8 +6,8 @@ import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import io.rackspan.protocol.TaggedField;
 
 /**
- * Marks a DescribeQuorum response of an active controller whose default allows unclean elections. The controller's
- * server.properties decides that, and no broker describes it.
+ * Marks a DescribeQuorum response if the default of any controller allows unclean elections. That controller's
+ * server.properties decides it, and no broker describes it.
  */
 public final class UncleanDefault {
 

@@ -35,6 +35,7 @@ import io.rackspan.controllers.ControllerReport;
 import io.rackspan.controllers.QuorumHealth;
 import io.rackspan.controllers.RivalLeaders;
 import io.rackspan.controllers.UncleanDefault;
+import io.rackspan.metadata.UncleanControllers;
 
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -81,6 +82,7 @@ public final class QuorumMonitor implements MetadataPublisher {
         Executors.newSingleThreadScheduledExecutor(ThreadUtils.createThreadFactory("quorum-monitor", true));
     private volatile QuorumHealth health = QuorumHealth.UNKNOWN;
     private volatile long brokerRacks;
+    private volatile List<Integer> uncleanIds = List.of();
 
     public QuorumMonitor(KafkaConfig config, String clusterId, KafkaRaftClient<?> raft) {
         this.config = config;
@@ -113,7 +115,8 @@ public final class QuorumMonitor implements MetadataPublisher {
         ControllerReport.into(response, ids.stream()
             .map(id -> new ControllerReport(id, racks.getOrDefault(id, ""), wrong.getOrDefault(id, ""))).toList());
         RivalLeaders.into(response, rivals.found());
-        UncleanDefault.into(response, config.uncleanLeaderElectionEnable());
+        UncleanDefault.into(response,
+            config.uncleanLeaderElectionEnable() || uncleanIds.stream().anyMatch(ids::contains));
     }
 
     /** Fails if the request converts a static quorum while the address of a voter does not reach that voter. */
@@ -212,6 +215,9 @@ public final class QuorumMonitor implements MetadataPublisher {
 
     @Override
     public void onMetadataUpdate(MetadataDelta delta, MetadataImage image, LoaderManifest manifest) {
+        uncleanIds = image.cluster().controllers().values().stream()
+            .filter(each -> UncleanControllers.includes(each, image.configs()::configMapForResource))
+            .map(each -> each.id()).toList();
         if (brokerRacks == 0 || delta.clusterDelta() != null) {
             brokerRacks =
                 image.cluster().brokers().values().stream().flatMap(each -> each.rack().stream()).distinct().count();

@@ -117,6 +117,7 @@ final class EarlyAcksTest extends StalledFollowerTest {
         fetch(2, 3);
         broker.time.sleep((mode == 0 ? EarlyAcks.UNACKNOWLEDGED_MEMORY_MS : EarlyAcks.MEMORY_MS) - 1);
         assertFalse(report().promises());
+        assertEquals(mode == 0 ? List.of(LeaderFixture.TOPIC) : List.of(), report().unanswered());
         broker.time.sleep(1);
         assertTrue(report().allowsFailover());
     }

@@ -221,4 +221,14 @@ final class FullDiskTest extends StalledFollowerTest {
         assertTrue(request(2, 1, 0).join() > 0);
         assertEquals(List.of(), proposed());
     }
+
+    @Test
+    void writesWithAcks0AreStoredBecauseNobodyWouldRepeatThem() {
+        lead(Map.of(), 1);
+        try (WatchedDisk disk = disk()) {
+            disk.setFree(RESERVE / 9);
+            broker.produce(0);
+            assertEquals(2, broker.logEnd());
+        }
+    }
 }

@@ -65,7 +65,7 @@ final class BadDisksTest {
                 int id = healthy.brokerId();
                 BrokerHeartbeatRequestData heartbeat = healthy.duplicate();
                 new ContactReport(FailoverSettings.DEFAULT, List.of()).into(heartbeat);
-                new AckReport(0, true, Set.of(), List.of(), false).into(heartbeat);
+                new AckReport(0, true, Set.of(), List.of(), List.of(), false).into(heartbeat);
                 isStopped |= failover.review(BadDirectory.into(heartbeat,
                     id <= brokers ? List.of(new BadDirectory(id, "/data", 60_000)) : List.of()));
             }

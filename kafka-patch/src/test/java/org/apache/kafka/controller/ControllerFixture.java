@@ -362,7 +362,8 @@ public final class ControllerFixture implements AutoCloseable {
     /** Requests a reassignment; returns the refusal, which is empty if there is none. */
     public String reassignment(List<Integer> replicas) throws Exception {
         AlterPartitionReassignmentsRequestData request = new AlterPartitionReassignmentsRequestData();
-        request.topics().add(new AlterPartitionReassignmentsRequestData.ReassignableTopic().setName("t").setPartitions(List.of(
+        request.topics().add(new AlterPartitionReassignmentsRequestData.ReassignableTopic().setName(topicName)
+            .setPartitions(List.of(
             new AlterPartitionReassignmentsRequestData.ReassignablePartition().setPartitionIndex(0).setReplicas(replicas))));
         AlterPartitionReassignmentsResponseData.ReassignablePartitionResponse answer =
             get(controller.alterPartitionReassignments(context(ApiKeys.ALTER_PARTITION_REASSIGNMENTS), request)).responses().get(0).partitions().get(0);

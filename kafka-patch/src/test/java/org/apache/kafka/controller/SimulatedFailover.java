@@ -4,6 +4,7 @@ package org.apache.kafka.controller;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
+import org.apache.kafka.common.metadata.RegisterControllerRecord;
 import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.timeline.SnapshotRegistry;
@@ -12,6 +13,7 @@ import io.rackspan.config.FailoverConfigs;
 import io.rackspan.config.FailoverSettings;
 import io.rackspan.failover.FailoverMetrics;
 import io.rackspan.failover.HeldFailover;
+import io.rackspan.metadata.UncleanControllers;
 
 import java.util.ArrayDeque;
 import java.util.List;
@@ -25,6 +27,7 @@ public final class SimulatedFailover {
     private final SimulatedController controller;
     private final Queue<Supplier<ControllerResult<Void>>> events = new ArrayDeque<>();
     private final EarlyFailover failover;
+    private final ReassignedLeaders reassigned;
 
     public SimulatedFailover(SimulatedController controller, FailoverSettings settings, Time time) {
         this(controller, settings, time, null);
@@ -43,6 +46,7 @@ public final class SimulatedFailover {
         this.failover = new EarlyFailover(new EarlyFailover.Managers(managers.features(), managers.cluster(),
             managers.replication(), managers.configs()), properties, new FailoverMetrics(), time, promises,
             events::add);
+        this.reassigned = new ReassignedLeaders(managers.replication(), failover, time);
     }
 
     /** An operator requests the election of the preferred replica. */
@@ -62,6 +66,18 @@ public final class SimulatedFailover {
         return controller.commit(failover.planned().balance());
     }
 
+    /** Registers a standby controller with this server.properties. */
+    public void registerController(int id, Map<String, String> properties) {
+        RegisterControllerRecord record = new RegisterControllerRecord().setControllerId(id);
+        UncleanControllers.features(Map.of(), properties).forEach((name, range) -> record.features()
+            .add(new RegisterControllerRecord.ControllerFeature().setName(name).setMaxSupportedVersion(range.max())));
+        controller.managers.cluster().replay(record);
+    }
+
+    public void retireController(int id) {
+        controller.managers.features().isRetiredController = each -> each == id;
+    }
+
     public HeldFailover held() {
         return HeldFailover.in(failover.withHolds(new ListPartitionReassignmentsResponseData()));
     }
@@ -74,6 +90,7 @@ public final class SimulatedFailover {
     /** Hands over the report in a heartbeat, and commits what follows from it. */
     public void received(BrokerHeartbeatRequestData heartbeat) {
         failover.received(heartbeat);
+        reassigned.review(heartbeat.brokerId());
         failover.holds().answer(heartbeat, ControllerResult.of(List.of(), null), 0).records()
             .forEach(noOp -> failover.promises().replay(noOp.message()));
         while (!events.isEmpty()) {

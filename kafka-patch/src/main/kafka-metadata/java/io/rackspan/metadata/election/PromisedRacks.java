@@ -7,6 +7,7 @@ import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
 
 import io.rackspan.metadata.BrokerRacks;
+import io.rackspan.metadata.EligibleSpan;
 import io.rackspan.metadata.recovery.RecoveryRules;
 import io.rackspan.protocol.Electable;
 
@@ -62,6 +63,11 @@ public final class PromisedRacks {
                 + "to " + isr + ". Wait until more of " + replicas + " are in sync, or start a reassignment to "
                 + "running brokers instead.");
         }
+    }
+
+    /** The rules for both checks. The commits in an internal topic were promised the racks of their own topics. */
+    public static RecoveryRules withCommits(RecoveryRules rules, EligibleSpan span) {
+        return new RecoveryRules(rules.level(), Math.max(rules.declaredRacks(), span.commitRacks()), rules.brokers());
     }
 
     private static int promised(RecoveryRules rules, PartitionRegistration partition) {

@@ -73,6 +73,10 @@ final class EarlyFailover {
         return term().holds;
     }
 
+    Submit submit() {
+        return submit;
+    }
+
     PlannedElections planned() {
         return planned;
     }

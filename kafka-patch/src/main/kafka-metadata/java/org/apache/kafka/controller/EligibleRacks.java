@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package org.apache.kafka.controller;
 
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.metadata.PartitionChangeRecord;
 import org.apache.kafka.controller.ReplicationControlManager.TopicControlInfo;
 import org.apache.kafka.metadata.BrokerRegistration;
@@ -10,6 +11,8 @@ import org.apache.kafka.server.common.ApiMessageAndVersion;
 
 import io.rackspan.metadata.BrokerRacks;
 import io.rackspan.metadata.EligibleSpan;
+import io.rackspan.metadata.InternalTopics;
+import io.rackspan.metadata.RackRules;
 import io.rackspan.metadata.UnversionedCluster;
 
 import java.util.ArrayList;
@@ -34,7 +37,17 @@ record EligibleRacks(ReplicationControlManager partitions, ConfigurationControlM
     }
 
     EligibleSpan span(String topic) {
-        return span(topic, this::rackOf);
+        EligibleSpan span = span(topic, this::rackOf);
+        return Topic.isInternal(topic) ? span.withCommitRacks(() -> commitRacks(topic)) : span;
+    }
+
+    /** The racks that the commits on the strictest topic need in an internal topic, ignoring degrades. */
+    private int commitRacks(String log) {
+        int strictest = partitions.allTopics().stream().map(TopicControlInfo::name)
+            .filter(name -> !InternalTopics.contains(name))
+            .mapToInt(name -> RackRules.declaredRacks(configs.currentTopicConfig(name), configs.clusterConfig()))
+            .max().orElse(1);
+        return Math.min(strictest, InternalTopics.commitRacksLimit(configs.currentTopicConfig(log)));
     }
 
     private EligibleSpan span(String topic, IntFunction<String> rackOf) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package org.apache.kafka.controller;
 
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.TopicConfig;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.protocol.Message;
@@ -13,6 +14,7 @@ import io.rackspan.failover.AckAnswer;
 import io.rackspan.failover.AckReport;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.failover.HeldFailover;
+import io.rackspan.metadata.UncleanControllers;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -71,6 +73,9 @@ final class FailoverHolds {
                 time.hiResClockMs(), report, !ContactReport.in(heartbeat).settings().isOff()));
         }
         isUncleanByDefault = managers.configs().uncleanLeaderElectionEnabledForTopic("")
+            || managers.brokers().controllerRegistrations().values().stream().anyMatch(controller ->
+                UncleanControllers.includes(controller, managers.configs()::getConfigs)
+                    && !managers.features().isRetiredController.test(controller.id()))
             || current().stream().anyMatch(each -> each.getValue().report.isUnclean());
     }
 
@@ -90,7 +95,7 @@ final class FailoverHolds {
         if (hasReport) {
             new AckAnswer(offset, nowMs < askedUntilMs.getOrDefault(id, nowMs), isUncleanByDefault).into(heartbeat);
         }
-        boolean allows = allowsFailover(id);
+        boolean allows = hasPromised(id);
         // Other controllers may remember promises that this one has never seen.
         boolean isDue = recordedMs == null ? hasReport : allows && nowMs - recordedMs >= RECORD_MS;
         if (!isDue && allows == recorded.contains(new BrokerIdAndEpoch(id, heartbeat.brokerEpoch()))) {
@@ -99,13 +104,25 @@ final class FailoverHolds {
         recordedMs = nowMs;
         List<ApiMessageAndVersion> records = new ArrayList<>(result.records());
         records.add(RecordedPromises.record(managers.brokers().brokerRegistrations().values().stream()
-            .filter(broker -> allowsFailover(broker.id()))
+            .filter(broker -> hasPromised(broker.id()))
             .map(broker -> new BrokerIdAndEpoch(broker.id(), broker.epoch())).toList()));
         return new ControllerResult<>(records, result.response(), result.isAtomic());
     }
 
     /** True if the broker's leaders may move without notice. */
     boolean allowsFailover(int id) {
+        return hasPromised(id) && current().stream().map(each -> each.getValue().report).noneMatch(report ->
+            report.omitsUnanswered() || report.unanswered().stream().anyMatch(topic -> leads(id, topic)));
+    }
+
+    /** A write with acks=0 cannot wait for the end of a promise, and its producer may turn to any partition next. */
+    private boolean leads(int broker, String topic) {
+        Uuid id = managers.partitions().getTopicId(topic);
+        return id != null
+            && managers.partitions().partitionsOf(id).values().stream().anyMatch(each -> each.leader == broker);
+    }
+
+    private boolean hasPromised(int id) {
         BrokerRegistration broker = managers.brokers().registration(id);
         Received last = reports.get(id);
         return broker != null && (last != null && last.brokerEpoch == broker.epoch() ? last.report.allowsFailover()
@@ -123,6 +140,13 @@ final class FailoverHolds {
         String own =
             managers.configs().currentTopicConfig(topic).get(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG);
         return own == null ? isUncleanByDefault : Boolean.parseBoolean(own.trim());
+    }
+
+    /** True if a move of this leader would drop the writes with acks=0 that are on their way to it. */
+    boolean hasUnansweredWrites(int leader, TopicIdPartition partition) {
+        AckReport report = report(leader);
+        return report.omitsUnanswered()
+            || report.unanswered().contains(managers.partitions().getTopic(partition.topicId()).name());
     }
 
     boolean hasEarlyWrites(int broker) {

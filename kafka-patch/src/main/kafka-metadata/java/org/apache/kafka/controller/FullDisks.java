@@ -20,7 +20,7 @@ import java.util.Optional;
 /**
  * Moves leadership from a full log directory to an in-sync replica with room. In Kafka the directory would fail, which
  * moves its leaders too. The former leader stays in sync while it copies. Nothing moves when all disks fill up
- * together, or while a record that the leader has acknowledged is not replicated.
+ * together, while a record that the leader has acknowledged is not replicated, or while it gets writes with acks=0.
  */
 final class FullDisks {
 
@@ -73,7 +73,7 @@ final class FullDisks {
     private Optional<ApiMessageAndVersion> move(TopicIdPartition id, List<Uuid> full) {
         PartitionRegistration partition = moves.partitions().getPartition(id.topicId(), id.partitionId());
         Uuid own = partition.directory(partition.leader);
-        if (!full.contains(own)) {
+        if (!full.contains(own) || holds.hasUnansweredWrites(partition.leader, id)) {
             return Optional.empty();
         }
         return moves.move(id, List.of(), replica -> reports.hasRoom(replica, partition.directory(replica), own));

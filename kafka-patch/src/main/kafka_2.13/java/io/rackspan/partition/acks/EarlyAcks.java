@@ -33,6 +33,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -82,6 +83,7 @@ public final class EarlyAcks implements MetadataPublisher {
     private static final class Written {
         private long end;
         private long untilMs = Long.MIN_VALUE;
+        private long unansweredUntilMs = Long.MIN_VALUE;
     }
 
     private final Host host;
@@ -116,7 +118,7 @@ public final class EarlyAcks implements MetadataPublisher {
                 if (acks == 1) {
                     defers |= partition == null || check(partition, end) != DONE;
                 } else if (partition != null) {
-                    note(partition, end, UNACKNOWLEDGED_MEMORY_MS);
+                    note(partition, end, false);
                 }
             }
         }
@@ -143,17 +145,21 @@ public final class EarlyAcks implements MetadataPublisher {
 
     private synchronized boolean admit(Partition partition, long end) {
         boolean isOpen = appliedOffset >= requiredOffset;
-        note(partition, isOpen ? end : 0, MEMORY_MS);
+        note(partition, isOpen ? end : 0, true);
         if (!isOpen) {
             waiting.add(partition.topicPartition());
         }
         return isOpen;
     }
 
-    private synchronized void note(Partition partition, long end, long memoryMs) {
+    private synchronized void note(Partition partition, long end, boolean isAnswered) {
         Written known = written.computeIfAbsent(partition, key -> new Written());
         known.end = Math.max(known.end, end);
-        known.untilMs = Math.max(known.untilMs, time.hiResClockMs() + memoryMs);
+        long nowMs = time.hiResClockMs();
+        if (!isAnswered) {
+            known.unansweredUntilMs = nowMs + UNACKNOWLEDGED_MEMORY_MS;
+        }
+        known.untilMs = Math.max(known.unansweredUntilMs, nowMs + MEMORY_MS);
         if (hasPromised && !isAsked && !isHurried) {
             isHurried = true;
             host.heartbeatNow.run();
@@ -174,11 +180,14 @@ public final class EarlyAcks implements MetadataPublisher {
             requiredOffset = NEVER;
         }
         if (reports) {
-            List<String> topics = written.keySet().stream().map(Partition::topic).distinct()
-                .limit(AckReport.MAX_TOPICS).sorted().toList();
-            new AckReport(sequence++, hasPromised, hasPromised ? exposed() : Set.of(), topics,
-                host.isUnclean.getAsBoolean()).into(heartbeat);
+            new AckReport(sequence++, hasPromised, hasPromised ? exposed() : Set.of(), topics(any -> true),
+                topics(each -> nowMs < each.unansweredUntilMs), host.isUnclean.getAsBoolean()).into(heartbeat);
         }
+    }
+
+    private List<String> topics(Predicate<Written> filter) {
+        return written.entrySet().stream().filter(each -> filter.test(each.getValue()))
+            .map(each -> each.getKey().topic()).distinct().limit(AckReport.MAX_TOPICS).sorted().toList();
     }
 
     private Set<org.apache.kafka.server.common.TopicIdPartition> exposed() {

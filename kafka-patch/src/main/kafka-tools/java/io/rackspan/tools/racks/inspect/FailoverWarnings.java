@@ -29,7 +29,8 @@ final class FailoverWarnings {
         List<HeldFailover.Broker> writing = held.brokers().stream().filter(each -> !each.topics().isEmpty()).toList();
         warn(output, writing.stream().map(HeldFailover.Broker::id).toList(), "it could lose recent writes to "
             + named(writing.stream().flatMap(each -> each.topics().stream()).toList()) + ". Their producers use "
-            + "acks=0 or acks=1, or acks=min.insync.replicas with both minimums at 1. Change them to acks=all.");
+            + "acks=0 or acks=1, or acks=min.insync.replicas with both minimums at 1. Change them to acks=all. "
+            + "Writes with acks=0 also hold back the other leaders of their topic.");
         warn(output, held.brokers().stream().filter(each -> each.topics().isEmpty()).map(HeldFailover.Broker::id)
             .toList(), "builds before 4.3.1-6 do not report writes with acks=1. Upgrade them.");
         List<ClusterView.Topic> unclean = view.topics().values().stream().filter(topic ->

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package org.apache.kafka.controller;
+
+import org.apache.kafka.common.metadata.PartitionChangeRecord;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.metadata.PartitionRegistration;
+import org.apache.kafka.metadata.Replicas;
+import org.apache.kafka.server.common.ApiMessageAndVersion;
+import org.apache.kafka.server.common.TopicIdPartition;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+
+/**
+ * Delays the end of a reassignment that removes the leader, as {@link PlannedElections} delays elections. The leader's
+ * heartbeats then end it. The metadata shows what is left to do, so a later controller continues.
+ */
+final class ReassignedLeaders {
+
+    private final ReplicationControlManager partitions;
+    private final EarlyFailover failover;
+    private final Time time;
+    private final Map<TopicIdPartition, Long> waitingSinceMs = new HashMap<>();
+
+    ReassignedLeaders(ReplicationControlManager partitions, EarlyFailover failover, Time time) {
+        this.partitions = partitions;
+        this.failover = failover;
+        this.time = time;
+        partitions.leaderMayLeave = this::mayLeave;
+    }
+
+    /** Call it when nothing else delays the end, because the leader's writes wait for replication from then on. */
+    private boolean mayLeave(TopicIdPartition id) {
+        int leader = partition(id).leader;
+        long nowMs = time.hiResClockMs();
+        return !failover.holds().hasEarlyWrites(leader)
+            || nowMs - waitingSinceMs.computeIfAbsent(id, key -> nowMs) >= PlannedElections.WAIT_MS
+            || failover.holds().prepareMove(leader, id);
+    }
+
+    /** Follows a broker's heartbeat. */
+    void review(int broker) {
+        waitingSinceMs.keySet().removeIf(id -> !isLeaving(id));
+        if (!due(broker).isEmpty()) {
+            failover.submit().accept(() ->
+                ControllerResult.of(due(broker).stream().flatMap(id -> end(id).stream()).toList(), null));
+        }
+    }
+
+    private List<TopicIdPartition> due(int broker) {
+        return partitions.reassigningTopics().entrySet().stream()
+            .flatMap(topic -> IntStream.of(topic.getValue())
+                .mapToObj(each -> new TopicIdPartition(topic.getKey(), each)))
+            .filter(id -> isLeaving(id) && partition(id).leader == broker).toList();
+    }
+
+    private boolean isLeaving(TopicIdPartition id) {
+        PartitionRegistration partition = partition(id);
+        return partition != null && Replicas.contains(partition.removingReplicas, partition.leader);
+    }
+
+    /** With an electable set, the change may only move the leader. Its successor then ends the reassignment. */
+    private Optional<ApiMessageAndVersion> end(TopicIdPartition id) {
+        return partitions.changeOf(id, partition(id), replica -> true).setLeaderMayLeave(this::mayLeave).build()
+            .filter(change -> ((PartitionChangeRecord) change.message()).leader() >= 0);
+    }
+
+    private PartitionRegistration partition(TopicIdPartition id) {
+        return partitions.getPartition(id.topicId(), id.partitionId());
+    }
+}
