@@ -1,4 +1,4 @@
-"""The command's entry point: registers the verbs, turns errors into text and exit codes."""
+"""The command's entry point: runs a verb, and turns errors into text and exit codes."""
 
 from __future__ import annotations
 
@@ -7,39 +7,14 @@ import os
 import sys
 import tempfile
 import traceback
-from collections.abc import Callable
 from pathlib import Path
 from typing import Annotated, NoReturn
 
 import typer
 
 from harness.backends.network import namespaces
-from harness.cli import (
-    bench,
-    build,
-    check,
-    doctor,
-    down,
-    env,
-    execute,
-    fault,
-    help_format,
-    image,
-    logs,
-    ls,
-    nodes,
-    package,
-    patch,
-    report,
-    run,
-    soak,
-    status,
-    test,
-    up,
-    verify_base,
-    verify_stock,
-)
-from harness.cli.output import announce_end
+from harness.cli.interrupt_notice import announce_end
+from harness.cli.verbs import Root
 from harness.cli.version import print_version
 from harness.common import process_tree
 from harness.common.errors import Exit, RackspanError, environment_error
@@ -52,7 +27,8 @@ EXIT_CODES = """Exit codes: 0 success; 1 failed; 2 usage error; 3 timed out, or 
 
 app = typer.Typer(
     name="rackspan",
-    cls=help_format.Group,
+    cls=Root,
+    rich_markup_mode=None,
     help="Run multi-rack Kafka test clusters, inject faults, and measure durability and latency.",
     epilog=EXIT_CODES,
     no_args_is_help=True,
@@ -74,50 +50,6 @@ def rackspan(
     ] = False,
 ) -> None:
     pass
-
-
-VERBS: dict[str, dict[str, Callable[..., None]]] = {
-    help_format.CLUSTERS: {
-        "doctor": doctor.doctor,
-        "up": up.up,
-        "ls": ls.ls,
-        "status": status.status,
-        "logs": logs.logs,
-        "exec": execute.execute,
-        "env": env.env,
-        "down": down.down,
-    },
-    help_format.NODES: {
-        "start": nodes.start,
-        "stop": nodes.stop,
-        "kill": nodes.kill,
-        "pause": nodes.pause,
-        "resume": nodes.resume,
-    },
-    help_format.EXPERIMENTS: {
-        "run": run.run,
-        "bench": bench.bench,
-        "soak": soak.soak,
-        "report": report.report,
-        "check": check.check,
-    },
-    help_format.MAINTAINERS: {
-        "build": build.build,
-        "package": package.package,
-        "image": image.image,
-        "test": test.test,
-        "verify-stock": verify_stock.verify_stock,
-        "verify-base": verify_base.verify_base,
-    },
-}
-SETTINGS = {"exec": execute.SETTINGS}
-
-for panel, verbs in VERBS.items():
-    for name, verb in verbs.items():
-        settings = SETTINGS.get(name)
-        app.command(name, cls=help_format.Command, rich_help_panel=panel, context_settings=settings)(verb)
-app.add_typer(fault.fault, name="fault", rich_help_panel=help_format.NODES)
-app.add_typer(patch.patch, name="patch", rich_help_panel=help_format.MAINTAINERS)
 
 
 def main() -> NoReturn:

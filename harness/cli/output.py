@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import os
 import sys
 import threading
 import time
@@ -18,6 +17,7 @@ from rich.markup import escape
 from rich.table import Table
 from rich.text import Text
 
+from harness.cli.interrupt_notice import work_begun
 from harness.common.progress import Progress, Update
 
 out = Console(highlight=False, soft_wrap=True, width=None if sys.stdout.isatty() else 200)
@@ -35,18 +35,6 @@ class Format(StrEnum):
     YAML = "yaml"
 
 
-_work_begun = threading.Event()
-_end_announced = threading.Event()
-
-
-def announce_end() -> None:
-    """Reports an interrupt at once if any step has begun, because cleaning up after it takes time."""
-    if _work_begun.is_set() and not _end_announced.is_set():
-        _end_announced.set()
-        # a signal handler may interrupt any lock of the console
-        os.write(2, b"\ninterrupted: stopping and cleaning up; this can take a minute\n")
-
-
 class ConsoleProgress(Progress):
     """Prints a line with a tick and seconds for each step that ended; on a terminal also a spinner with what is waited
     for. Steps may run side by side, in threads.
@@ -61,7 +49,7 @@ class ConsoleProgress(Progress):
     def step(self, label: str) -> Iterator[Update]:
         started = time.monotonic()
         key = object()
-        _work_begun.set()
+        work_begun.set()
         self._show(key, label)
         try:
             yield lambda text: self._show(key, f"{label}: {text[:100]}")

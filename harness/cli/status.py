@@ -9,8 +9,6 @@ import typer
 from harness.cli.node_cells import in_sync, role
 from harness.cli.options import ClusterArgument, ClusterOption, FormatOption, chosen, named
 from harness.cli.output import Format, data, out, table
-from harness.cli.watch import interactive
-from harness.cli.watch import watch as live
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.status import ClusterStatus, NodeStatus
 from harness.common.errors import Exit
@@ -42,10 +40,13 @@ def status(
 ) -> None:
     """Show the nodes of a cluster. Exits with 1 if the cluster is not healthy."""
     watched = chosen(named(name, cluster))
-    if watch and output is Format.TABLE and interactive():
-        now = live(watched.name, every, lambda observed: observed.health == exit_when)
-        show(now)
-        raise typer.Exit(Exit.OK if now.health == "healthy" else Exit.FAILED)
+    if watch and output is Format.TABLE:
+        from harness.cli import watch as live  # here, as it doubles the time to start
+
+        if live.interactive():
+            now = live.watch(watched.name, every, lambda observed: observed.health == exit_when)
+            show(now)
+            raise typer.Exit(Exit.OK if now.health == "healthy" else Exit.FAILED)
     now = watched.status()
     show(now, output)
     while watch and not (exit_when and now.health == exit_when):

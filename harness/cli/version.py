@@ -7,7 +7,6 @@ from typing import Any
 
 import typer
 
-from harness.cli.output import out
 from harness.common.paths import project_root
 
 
@@ -21,7 +20,7 @@ def version() -> str:
 def print_version(requested: bool) -> None:
     """Prints the versions and ends the command, if requested."""
     if requested:
-        out.print(version(), markup=False)
+        print(version())
         raise typer.Exit
 
 

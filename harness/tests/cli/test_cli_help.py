@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+import subprocess
+import sys
 from collections.abc import Iterator
 from typing import Any
 
@@ -13,6 +15,7 @@ from typer.testing import CliRunner
 
 from harness.cli import help_format
 from harness.cli.app import EXIT_CODES, app
+from harness.cli.verbs import SUMMARIES
 from harness.common.errors import Exit
 from harness.common.paths import project_root
 
@@ -49,7 +52,7 @@ def test_help_has_full_sentences_metavars_and_defaults(path: tuple[str, ...]) ->
     verb = VERBS.get(path, ROOT)
     shown = runner.invoke(app, [*path, "--help"])
     assert shown.exit_code == 0 and "Usage: " in shown.output, (shown.output, shown.exception)
-    assert "<" not in re.sub(r"<!-- \w+ -->", "", shown.output), "a Python type where a metavar belongs"
+    assert "<" not in re.sub(r"<!--\s+\w+\s+-->", "", shown.output), "a Python type where a metavar belongs"
     first = (verb.help or "").split("\n\n")[0].replace("\n", " ")
     assert is_sentence(first), first
     for parameter in of(verb):
@@ -68,8 +71,38 @@ def test_every_verb_has_a_panel_and_maintainers_have_their_own() -> None:
     assert maintained == {"build", "package", "image", "test", "patch", "verify-stock", "verify-base"}
     shown = runner.invoke(app, ["--help"]).output
     panels = [help_format.CLUSTERS, help_format.NODES, help_format.EXPERIMENTS, help_format.MAINTAINERS]
-    places = [shown.index(f" {panel} ") for panel in panels]
+    places = [shown.index(f"\n{panel}:\n") for panel in panels]
     assert places == sorted(places)
+
+
+def test_the_list_of_verbs_repeats_the_help_of_each() -> None:
+    listed = {name: text for verbs in SUMMARIES.values() for name, text in verbs.items()}
+    assert listed == {path[0]: help_format.summary(verb) for path, verb in VERBS.items() if len(path) == 1}
+
+
+def imported_by(*arguments: str) -> set[str]:
+    program = "import atexit, sys; atexit.register(lambda: print(*sys.modules)); import harness.__main__"
+    printed = subprocess.check_output([sys.executable, "-c", program, *arguments], cwd=project_root(), text=True)
+    return set(printed.splitlines()[-1].split())
+
+
+@pytest.mark.parametrize("option", ["--help", "--version"])
+def test_the_command_starts_without_its_verbs_and_their_libraries(option: str) -> None:
+    modules = imported_by(option)
+    ours = {name for name in modules if name.startswith("harness.")}
+    assert len(ours) <= 25, ours
+    others = {name.partition(".")[0] for name in modules if not name.startswith("_")} - sys.stdlib_module_names
+    assert others <= {"harness", "typer", "annotated_doc", "shellingham", "platformdirs", "sitecustomize"}
+
+
+def test_a_verb_starts_without_the_others() -> None:
+    assert not imported_by("status", "--help") & {
+        "harness.cli.bench",
+        "harness.cli.test",
+        "pyarrow",
+        "numpy",
+        "ducktape",
+    }
 
 
 def test_every_verb_of_a_cluster_takes_the_option_and_some_the_name_as_argument() -> None:

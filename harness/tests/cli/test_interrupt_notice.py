@@ -11,7 +11,8 @@ from harness.common.paths import project_root
 
 PROGRAM = """
 import signal
-from harness.cli.output import ConsoleProgress, announce_end
+from harness.cli.interrupt_notice import announce_end
+from harness.cli.output import ConsoleProgress
 from harness.common.process_tree import end_on_signals
 
 def interrupt():

@@ -18,7 +18,7 @@ from harness.backends.local import LocalBackend
 PROGRAM = [sys.executable, "-m", "harness"]
 # A process that has imported the command forks for each use of it: imports are most of what a use costs.
 _FORKS = multiprocessing.get_context("forkserver")
-_FORKS.set_forkserver_preload(["harness.cli.app", "harness.tests.support.commands"])
+_FORKS.set_forkserver_preload(["harness.tests.support.every_verb", "harness.tests.support.commands"])
 
 
 def be_ready() -> None:
