@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import fcntl
 import hashlib
 import os
 import subprocess
@@ -12,6 +11,7 @@ from pathlib import Path
 
 from harness.backends.host import last_lines
 from harness.common.errors import RackspanError, environment_error
+from harness.common.paths import locked_wait
 from harness.common.wait import WaitTimeout, wait_for
 from harness.spec.inventory import Machine
 
@@ -64,8 +64,7 @@ class Connection:
         if self.socket.exists():
             return
         self.socket.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        with self.socket.with_suffix(".lock").open("w") as lock, tempfile.TemporaryFile() as errors:
-            fcntl.flock(lock, fcntl.LOCK_EX)
+        with locked_wait(self.socket.with_suffix(".lock")), tempfile.TemporaryFile() as errors:
             if self.socket.exists():
                 return
             keep = ["-o", "ControlMaster=yes", "-o", f"ControlPersist={LINGER}", "-N", "-f"]

@@ -12,6 +12,8 @@ from dataclasses import dataclass
 from importlib import metadata
 from pathlib import Path
 
+import psutil
+
 from harness.backends.network.netns_support import attempt
 from harness.common.errors import RackspanError
 from harness.common.installation import fitted
@@ -141,10 +143,7 @@ def _cores() -> Check:
 
 
 def _memory() -> Check:
-    free = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_AVPHYS_PAGES") >> 20
-    for line in _lines("/proc/meminfo"):
-        if line.startswith("MemAvailable:"):
-            free = int(line.split()[1]) >> 10
+    free = psutil.virtual_memory().available >> 20
     return Check("memory", free >= DEFAULT_CLUSTER_MB, False, f"{free} MB available", DEFAULT_CLUSTER)
 
 
@@ -181,10 +180,3 @@ def _docker() -> Check:
     except docker.errors.DockerException as e:
         return Check("docker engine", False, False, " ".join(str(e).split())[:120], "backend docker")
     return Check("docker engine", True, False, f"version {version}", "backend docker")
-
-
-def _lines(path: str) -> list[str]:
-    try:
-        return Path(path).read_text().splitlines()
-    except OSError:
-        return []

@@ -14,9 +14,9 @@ from harness.cli.options import ClusterOption, TargetsArgument, chosen
 from harness.cli.output import out
 from harness.common.errors import usage_error
 from harness.common.wait import pause
+from harness.input_files.values import duration
 
 STAMP = re.compile(r"^\[(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d),(\d{3})\]")
-UNITS = {"s": 1, "m": 60, "h": 3600}
 
 
 def logs(
@@ -86,14 +86,14 @@ def selected(lines: Iterable[str], first: datetime | None, pattern: re.Pattern[s
 
 
 def _seconds(text: str) -> float:
-    match = re.fullmatch(r"(\d+)([smh])", text)
-    if match is None:
+    seconds = duration(text)
+    if seconds is None:
         raise usage_error(
             f"invalid --since {text}",
-            observed="expected a number followed by s, m or h",
+            observed="expected a number followed by a unit, such as s, m or h",
             do="use a duration, such as --since 5m",
         )
-    return int(match[1]) * UNITS[match[2]]
+    return float(seconds)
 
 
 def _pattern(text: str | None) -> re.Pattern[str] | None:

@@ -12,6 +12,7 @@ from datetime import UTC, datetime, timedelta
 from ipaddress import ip_address
 from pathlib import Path
 
+import javaproperties
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
@@ -55,7 +56,8 @@ def trust_file(folder: Path) -> Path:
 
 def password(folder: Path, user: str) -> str:
     """A user's password."""
-    return client_file(folder, user).read_text(encoding="utf-8").rpartition('password="')[2].partition('"')[0]
+    settings = javaproperties.loads(client_file(folder, user).read_bytes())
+    return settings["sasl.jaas.config"].rpartition('password="')[2].partition('"')[0]
 
 
 def client_properties(folder: Path, user: str) -> dict[str, str]:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import javaproperties
+
 from harness.spec.profiles import SMALL_MACHINE, TIMEOUTS, internal_topics
 from harness.spec.topology import SECURE_PORT, Node, Plan
 
@@ -76,20 +78,5 @@ def _secure(fixed: dict[str, str], node: Node, root: str) -> dict[str, str]:
 
 
 def to_text(settings: dict[str, str]) -> str:
-    """Java properties text, one sorted key a line; backslashes, line breaks and leading blanks escaped."""
-    return "".join(f"{_escape(key, key=True)}={_escape(value)}\n" for key, value in sorted(settings.items()))
-
-
-def _escape(text: str, *, key: bool = False) -> str:
-    out = text.replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r").replace("\t", "\\t")
-    if key:
-        for mark in " =:#!":
-            out = out.replace(mark, "\\" + mark)
-    elif out.startswith(" "):
-        out = "\\" + out
-    return "".join(c if 0x20 <= ord(c) < 0x7F else "".join(f"\\u{u:04x}" for u in _utf16(c)) for c in out)
-
-
-def _utf16(char: str) -> list[int]:
-    data = char.encode("utf-16-be")
-    return [int.from_bytes(data[i : i + 2], "big") for i in range(0, len(data), 2)]
+    """Java properties text, one sorted key a line."""
+    return javaproperties.dumps(settings, timestamp=False, sort_keys=True)

@@ -10,7 +10,8 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-_IDLE, _WAITING, _STOLEN = 3, 4, 7
+import psutil
+
 _PER_SECOND = os.sysconf("SC_CLK_TCK")
 _LIBC = ctypes.CDLL(None)
 
@@ -24,7 +25,7 @@ class CpuTicks:
     """
 
     busy: float
-    stolen: int
+    stolen: float
     all: float
     own: Mapping[int, float] | None = None
 
@@ -32,15 +33,11 @@ class CpuTicks:
     def now(cls, pids: Iterable[int] | None = None) -> CpuTicks:
         """Reads the kernel's counters; `pids` are processes of this machine."""
         own = None if pids is None else {pid: ticks for pid in pids if (ticks := _of_process(pid)) is not None}
-        return cls.parse(Path("/proc/stat").read_text(encoding="ascii"), time.monotonic(), own)
-
-    @classmethod
-    def parse(cls, stat: str, seconds: float, own: Mapping[int, float] | None = None) -> CpuTicks:
-        """Takes them from the text of /proc/stat, read at `seconds` of the monotonic clock."""
-        total, *processors = (line for line in stat.splitlines() if line.startswith("cpu"))
-        values = [int(v) for v in total.split()[1:9]]
-        elapsed = seconds * _PER_SECOND * len(processors)
-        return cls(elapsed - values[_IDLE] - values[_WAITING], values[_STOLEN], elapsed, own)
+        times = psutil.cpu_times()
+        elapsed = time.monotonic() * psutil.cpu_count()
+        return cls(
+            (elapsed - times.idle - times.iowait) * _PER_SECOND, times.steal * _PER_SECOND, elapsed * _PER_SECOND, own
+        )
 
     def until(self, later: CpuTicks) -> dict[str, float]:
         """Shares of the time between two readings, 0 to 1: in use, taken away by the machine's host, and in use by the

@@ -7,12 +7,13 @@ copies its files into the user's cache, in the layout of a checkout, and builds 
 from __future__ import annotations
 
 import hashlib
-import os
 import re
 import shutil
 import tempfile
 from functools import cache
 from pathlib import Path
+
+import platformdirs
 
 from harness.common.errors import environment_error
 
@@ -35,7 +36,7 @@ def source_root() -> Path:
     if not _DATA.is_dir():
         return _ROOT
     files = _installed_files()
-    target = user_folder("XDG_CACHE_HOME", ".cache") / _digest(files)
+    target = platformdirs.user_cache_path("rackspan").resolve() / _digest(files)
     try:
         if not target.is_dir():
             _copy(files, target)
@@ -52,12 +53,6 @@ def fitted(advice: str) -> str:
         return advice
     advice = advice.replace("`./rackspan build`", "`rackspan build`")
     return re.sub(r"(?<= )docs/(operations|reference|results)/", lambda found: f"{source_root()}/{found[0]}", advice)
-
-
-def user_folder(variable: str, default: str) -> Path:
-    """Rackspan's folder in an XDG base directory. The specification says to ignore a relative value."""
-    base = Path(os.environ.get(variable, ""))
-    return ((base if base.is_absolute() else Path.home() / default) / "rackspan").resolve()
 
 
 def _installed_files() -> dict[Path, Path]:

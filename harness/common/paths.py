@@ -11,6 +11,8 @@ import tempfile
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 
+import platformdirs
+
 from harness.common import installation
 from harness.common.errors import RackspanError, environment_error
 from harness.common.own_files import not_ours
@@ -35,7 +37,7 @@ def state_home() -> Path:
     if given := os.environ.get("RACKSPAN_HOME"):
         return Path(given).resolve()
     if installation.is_installed():
-        return installation.user_folder("XDG_STATE_HOME", ".local/state")
+        return platformdirs.user_state_path("rackspan").resolve()
     return project_root() / ".rackspan"
 
 

@@ -47,12 +47,14 @@ def interrupt(number: int, frame: FrameType | None) -> NoReturn:
 
 def children(parent: int) -> list[int]:
     """Processes whose parent that is and that have not ended."""
+    import psutil  # here, as every command would wait for it
+
     found = []
-    for stat in Path("/proc").glob("[0-9]*/stat"):
-        with suppress(OSError):
-            state, ppid = stat.read_text(encoding="utf-8", errors="replace").rpartition(")")[2].split()[:2]
-            if int(ppid) == parent and state not in "ZX":
-                found.append(int(stat.parent.name))
+    with suppress(psutil.NoSuchProcess):
+        for child in psutil.Process(parent).children():
+            with suppress(psutil.NoSuchProcess):
+                if child.status() not in (psutil.STATUS_ZOMBIE, psutil.STATUS_DEAD):
+                    found.append(child.pid)
     return found
 
 

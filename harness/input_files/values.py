@@ -14,7 +14,6 @@ from harness.input_files.errors import quoted
 
 BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
 _DECIMAL = r"[-+]?(?:[0-9][0-9_]{0,29}(?:\.[0-9]{0,30})?|\.[0-9]{1,30})(?:e[-+]?[0-9]{1,2})?"
-_OTHER_BASE = r"[-+]?0(?:x[0-9a-f][0-9a-f_]{0,19}|o[0-7]{1,24}|b[01][01_]{0,79})"
 _SECONDS = {
     name: Fraction(seconds)
     for names, seconds in (
@@ -41,11 +40,9 @@ def as_text(value: object) -> object:
 
 
 def exact_number(text: str) -> Fraction | None:
-    """Returns the value of `10`, `010`, `1_000`, `1e3` or `0x10`, or None if the text is not a number."""
+    """Returns the value of `10`, `010`, `1_000` or `1e3`, or None if the text is not a number."""
     text = text.strip().lower()
-    if re.fullmatch(_DECIMAL, text):
-        return Fraction(text.replace("_", ""))
-    return Fraction(int(text.replace("_", ""), 0)) if re.fullmatch(_OTHER_BASE, text) else None
+    return Fraction(text.replace("_", "")) if re.fullmatch(_DECIMAL, text) else None
 
 
 def as_number(value: object) -> object:
@@ -84,8 +81,6 @@ def _with_unit(text: str, units: Mapping[str, Fraction]) -> Fraction | None:
 def _as_seconds(value: object) -> object:
     if not isinstance(value, str) or exact_number(value) is not None:
         return as_number(value)
-    if re.fullmatch(r"[0-9]{1,4}(:[0-5]?[0-9]){1,2}", value):  # 1:30 is 90 in YAML 1.1
-        return sum(int(part) * 60**power for power, part in enumerate(reversed(value.split(":"))))
     seconds = duration(value)
     if seconds is None:
         raise ValueError(f"expected seconds or a duration such as 90s, 2m or 500ms, not {quoted(value)}")

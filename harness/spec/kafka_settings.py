@@ -163,7 +163,7 @@ def _text(name: str, kind: str | None, value: object) -> str:
             return str(flag).lower()
     if kind in _INTEGERS:
         return _integer(name, text)
-    if kind is None and isinstance(value, Unquoted) and (_OLD_FLOAT.fullmatch(text) or re.match("0[xb]|[0-9]+_", text)):
+    if kind is None and isinstance(value, Unquoted) and (_OLD_FLOAT.fullmatch(text) or re.match("[0-9]+_", text)):
         number = exact_number(text)
         return str(number) if number is not None and number.denominator == 1 else text
     return text

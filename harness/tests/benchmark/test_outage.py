@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import time
+from types import SimpleNamespace
 
 import pytest
 
@@ -48,16 +49,22 @@ def test_the_main_job_is_shorter_but_has_the_records_for_its_quantiles() -> None
     assert all(w.blocks.rounds >= 6 and w.blocks.spare <= 2 for w in shortened())
 
 
-@pytest.mark.parametrize("sampled", [0, 200])
+def ticks_at(seconds: float, processors: int, **times: float) -> CpuTicks:
+    found = SimpleNamespace(**dict.fromkeys(("idle", "iowait", "steal"), 0.0) | times)
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr("psutil.cpu_times", lambda: found)
+        patch.setattr("psutil.cpu_count", lambda: processors)
+        patch.setattr("harness.common.cpu_usage.time", SimpleNamespace(monotonic=lambda: seconds))
+        return CpuTicks.now()
+
+
+@pytest.mark.parametrize("sampled", [0, 2])
 def test_cpu_usage_does_not_depend_on_what_the_ticks_of_the_kernel_meet(sampled: int) -> None:
-    first = CpuTicks.parse("cpu  0 0 0 0 0 0 0 0\ncpu0 0\ncpu1 0\nintr 0\n", 0)
-    then = CpuTicks.parse(f"cpu  {sampled} 0 0 100 0 0 0 0\ncpu0 0\ncpu1 0\nintr 0\n", 1)
-    assert first.until(then)["cpu_busy"] == 0.5
+    assert ticks_at(0, 2).until(ticks_at(1, 2, user=sampled, idle=1))["cpu_busy"] == 0.5
 
 
 def test_cpu_usage_is_of_the_time_between_two_samples() -> None:
-    first = CpuTicks.parse("cpu  100 0 100 700 100 0 0 0 0 0\ncpu0 1\n", 10)
-    then = CpuTicks.parse("cpu  130 0 130 710 110 0 0 20 0 0\ncpu0 1\n", 11)
+    first, then = ticks_at(10, 1, idle=7, iowait=1), ticks_at(11, 1, idle=7.1, iowait=1.1, steal=0.2)
     assert first.until(then) == {"cpu_busy": 0.8, "steal": 0.2}
     now = CpuTicks.now()
     assert now.busy < now.all <= CpuTicks.now().all

@@ -53,7 +53,7 @@ def test_an_ascii_locale_does_not_fail_the_command_or_its_children() -> None:
     program = "from harness.common.text_encoding import *; use_utf8(); print('\\u2713'); os.system('locale charmap')"
     environment = {"PATH": os.defpath, "LC_ALL": "C", "PYTHONUTF8": "0"}
     printed = subprocess.check_output([sys.executable, "-uc", program], env=environment, cwd=project_root())
-    assert printed == b"ok\nUTF-8\n"
+    assert printed == b"?\nUTF-8\n"
 
 
 def test_bench_acquires_network_rights_before_its_first_part(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -91,7 +91,7 @@ def test_internal_topics_have_no_more_replicas_than_there_are_brokers() -> None:
 def java_properties(text: str) -> dict[str, str]:
     """Reads properties by Java's rules, as far as our writer uses them."""
     found: dict[str, str] = {}
-    escapes = {"n": "\n", "r": "\r", "t": "\t"}
+    escapes = {"n": "\n", "r": "\r", "t": "\t", "f": "\f"}
 
     def plain(raw: str) -> str:
         units = re.sub(r"\\(u([0-9a-f]{4})|.)", lambda m: chr(int(m[2], 16)) if m[2] else escapes.get(m[1], m[1]), raw)
