@@ -20,14 +20,6 @@ import java.util.stream.Collectors;
  */
 public final class ReadyPartitions {
 
-    /**
-     * The first delay before metadata is refreshed while a partition is not ready, in milliseconds.
-     *
-     * @deprecated The delay is no longer constant; see {@link ReadinessPause}.
-     */
-    @Deprecated
-    public static final long REFRESH_MS = ReadinessPause.FIRST_MS;
-
     private ReadyPartitions() {
     }
 

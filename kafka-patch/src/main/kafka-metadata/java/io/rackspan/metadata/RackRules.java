@@ -219,20 +219,4 @@ public final class RackRules {
     public static boolean isOff(RackRules rules) {
         return rules == null || rules.level == 0;
     }
-
-    /** @deprecated This and the next two methods are replaced by {@link #applies}. */
-    @Deprecated
-    public boolean requiresRacksOrIsDegraded(String topic) {
-        return minRacks(topic) > 1 || degrade(topic) != null;
-    }
-
-    @Deprecated
-    public static boolean guardsAgainstStaleLeaders(RackRules rules, String topic) {
-        return orNone(rules).applies(Rule.STALE_LEADER, topic);
-    }
-
-    @Deprecated
-    public static boolean enforcesRacks(RackRules rules) {
-        return orNone(rules).requiresRacks;
-    }
 }

@@ -53,32 +53,6 @@ public enum RackspanVersion implements FeatureVersion {
         return finalizedVersions.getOrDefault(FEATURE_NAME, (short) 0);
     }
 
-    /** @deprecated This and the next four methods are replaced by {@link Rule#isAvailable}. */
-    @Deprecated
-    public static boolean hasElectableSets(short level) {
-        return Rule.ELECTABLE_SETS.isAvailable(level);
-    }
-
-    @Deprecated
-    public static boolean hasPipelining(short level) {
-        return Rule.READ_AHEAD.isAvailable(level);
-    }
-
-    @Deprecated
-    public static boolean hasEarlyFailover(short level) {
-        return Rule.EARLY_FAILOVER.isAvailable(level);
-    }
-
-    @Deprecated
-    public static boolean hasEarlyRemoval(short level) {
-        return Rule.EARLY_REMOVAL.isAvailable(level);
-    }
-
-    @Deprecated
-    public static boolean hasDiskReserve(short level) {
-        return Rule.DISK_RESERVE.isAvailable(level);
-    }
-
     /** Words for what to do where something needs a higher level. */
     public static String howToRaise() {
         return "Raise it with kafka-features.sh --bootstrap-server HOST:PORT upgrade --feature " + FEATURE_NAME + "=" + LATEST_PRODUCTION.level + ".";

@@ -121,11 +121,6 @@ public final class LogReporter implements MetadataPublisher {
         return memoryEnds;
     }
 
-    /** Counts every replica without a log as a loss, as in release 4.3.1-3. */
-    public void checkRecoveredLogs(MetadataImage image) {
-        checkRecoveredLogs(image, false);
-    }
-
     /**
      * Ends the proof of an intact disk if a log is shorter than it was. Call it before any log is changed.
      *

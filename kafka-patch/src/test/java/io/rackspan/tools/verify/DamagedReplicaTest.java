@@ -168,17 +168,17 @@ final class DamagedReplicaTest extends ThreeReplicas {
     @Test
     void lostStartIsFoundUnlessRetentionExplainsIt() throws IOException {
         bad.whileStopped(() -> Files.delete(bad.file(0, ".log")));
-        cleanup = new Target.Cleanup(false, DAY_MS, 1 << 20, 0, false);
+        cleanup = new Target.Cleanup(false, DAY_MS, 1 << 20, false);
         assertFindings(new Finding(0, Kind.EXTRA, 0, 6), new Finding(1, Kind.MISSING_START, 0, 6),
             new Finding(2, Kind.EXTRA, 0, 6));
-        cleanup = new Target.Cleanup(false, DAY_MS, bad.log.size() * 3 / 2, 0, false);
+        cleanup = new Target.Cleanup(false, DAY_MS, bad.log.size() * 3 / 2, false);
         assertTrue(verify().names(1));
-        cleanup = new Target.Cleanup(false, DAY_MS, bad.log.size(), 0, false);
+        cleanup = new Target.Cleanup(false, DAY_MS, bad.log.size(), false);
         assertFindings();
-        cleanup = new Target.Cleanup(false, -1, -1, 0, true);
+        cleanup = new Target.Cleanup(false, -1, -1, true);
         assertFindings();
         assertEquals(List.of(0, 2), verify().intact());
-        cleanup = new Target.Cleanup(false, DAY_MS, -1, 0, false);
+        cleanup = new Target.Cleanup(false, DAY_MS, -1, false);
         time.sleep(DAY_MS);
         assertFindings();
     }

@@ -37,8 +37,8 @@ final class SeededDamageTest extends ThreeReplicas {
     private static final long RETENTION_MS = 6 * ROUND_MS;
     private static final int PRODUCERS = 3;
     private static final List<Target.Cleanup> CLEANUPS = List.of(COMPACTED, COMPACTED,
-        new Target.Cleanup(true, RETENTION_MS, -1, 0, false), new Target.Cleanup(false, RETENTION_MS, -1, 0, false),
-        new Target.Cleanup(false, -1, 3000, 0, false));
+        new Target.Cleanup(true, RETENTION_MS, -1, false), new Target.Cleanup(false, RETENTION_MS, -1, false),
+        new Target.Cleanup(false, -1, 3000, false));
     private static final Map<String, Integer> OUTCOMES = new TreeMap<>();
 
     private final Set<Integer> bad = new HashSet<>();

@@ -27,12 +27,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 abstract class ThreeReplicas {
 
     static final int TIMEOUT_MS = 1000;
-    static final Target.Cleanup COMPACTED = new Target.Cleanup(true, -1, -1, 0, false);
+    static final Target.Cleanup COMPACTED = new Target.Cleanup(true, -1, -1, false);
 
     final MockTime time = new MockTime(1_700_000_000_000L, 0);
     final List<DiskReplica> replicas = new ArrayList<>();
     List<Integer> assigned = List.of(0, 1, 2);
-    Target.Cleanup cleanup = new Target.Cleanup(false, -1, -1, 0, false);
+    Target.Cleanup cleanup = new Target.Cleanup(false, -1, -1, false);
     int maxKeys = 100_000;
     int leader;
 

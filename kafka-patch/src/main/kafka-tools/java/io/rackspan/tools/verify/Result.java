@@ -16,11 +16,6 @@ import java.util.SortedMap;
 public record Result(Target target, List<Finding> findings, Set<Integer> doubted, SortedMap<Integer, String> unchecked,
                      boolean isSampled, boolean hasLostElections) {
 
-    /** A result without doubted replicas, as in release 4.3.1-3. */
-    public Result(Target target, List<Finding> findings, SortedMap<Integer, String> unchecked, boolean isSampled) {
-        this(target, findings, Set.of(), unchecked, isSampled, false);
-    }
-
     public boolean isComplete() {
         return unchecked.isEmpty() && !isSampled;
     }

@@ -12,13 +12,8 @@ import java.util.concurrent.TimeUnit;
 public record Target(TopicIdPartition id, int leader, List<Integer> replicas, List<Integer> isr, Cleanup cleanup,
                      int maxBatchBytes) {
 
-    /**
-     * The settings by which each replica removes records at its own pace. A negative retention is unlimited.
-     *
-     * @param tombstoneMs the topic's delete.retention.ms, which programs of release 4.3.1-3 can read
-     */
-    public record Cleanup(boolean isCompacted, long retentionMs, long retentionBytes, long tombstoneMs,
-                          boolean isTiered) {
+    /** The settings by which each replica removes records at its own pace. A negative retention is unlimited. */
+    public record Cleanup(boolean isCompacted, long retentionMs, long retentionBytes, boolean isTiered) {
 
         private static final long CLOCK_SKEW_MS = TimeUnit.MINUTES.toMillis(5);
         private static final double SIZE_MARGIN = 0.9;
@@ -29,7 +24,6 @@ public record Target(TopicIdPartition id, int leader, List<Integer> replicas, Li
             return new Cleanup(wasCompacted || policy.contains(TopicConfig.CLEANUP_POLICY_COMPACT),
                 deletes ? number(config, TopicConfig.RETENTION_MS_CONFIG) : -1,
                 deletes ? number(config, TopicConfig.RETENTION_BYTES_CONFIG) : -1,
-                number(config, TopicConfig.DELETE_RETENTION_MS_CONFIG),
                 Boolean.parseBoolean(config.get(TopicConfig.REMOTE_LOG_STORAGE_ENABLE_CONFIG).value().trim()));
         }
 

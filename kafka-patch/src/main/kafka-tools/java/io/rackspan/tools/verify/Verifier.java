@@ -46,11 +46,6 @@ public final class Verifier {
     private final PartitionCheck.Shared shared;
     private final Throttler throttler;
 
-    /** Compares up to {@link #DEFAULT_MAX_KEYS} keys. */
-    public Verifier(Map<Integer, Node> brokers, Supplier<ChannelBuilder> channels, int timeoutMs, long bytesPerSecond) {
-        this(brokers, channels, timeoutMs, bytesPerSecond, DEFAULT_MAX_KEYS);
-    }
-
     /**
      * @param timeoutMs the limit for a response, and for a follower to reach the high watermark
      * @param maxKeys the limit for the keys of a partition that only some replicas have at an offset

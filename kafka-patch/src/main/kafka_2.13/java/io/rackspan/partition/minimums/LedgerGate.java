@@ -45,11 +45,6 @@ public final class LedgerGate {
         this.racks = racks;
     }
 
-    /** The constructor of build 1, kept for custom brokers. {@code racks} must belong to a partition of {@code topic}. */
-    public LedgerGate(String topic, MetadataCache metadata, Leadership partition, RackGates racks) {
-        this(metadata, partition, racks);
-    }
-
     /** Takes over what the metadata has at a partition epoch. Call it with the partition's write lock. */
     public void registered(Ledger ledger, int epoch) {
         registered = new Registered(ledger, epoch);

@@ -2,7 +2,6 @@
 package io.rackspan.partition.minimums;
 
 import org.apache.kafka.common.TopicIdPartition;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ProduceResponse.PartitionResponse;
 import org.apache.kafka.server.metrics.KafkaMetricsGroup;
 
@@ -56,11 +55,6 @@ public final class ProduceAcks {
         answers.values().forEach(answer -> answer.errorMessage = "acks=min.insync.replicas (-2) requires " + RackspanVersion.FEATURE_NAME +
             " 1 or later, but the cluster is at level 0. " + RackspanVersion.howToRaise());
         return answers;
-    }
-
-    /** True for the error of a write that has become impossible to acknowledge, which is in the log nevertheless. */
-    public static boolean isRefusalAfterAppend(Errors error) {
-        return error == Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND || error == Errors.NOT_ENOUGH_RACKS_AFTER_APPEND;
     }
 
     /** A request with these acks, which are valid, was answered this long after its append began. */

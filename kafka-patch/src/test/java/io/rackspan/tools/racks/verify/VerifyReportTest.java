@@ -32,7 +32,7 @@ final class VerifyReportTest {
 
     private static Result result(int partition, Map<Integer, String> unchecked, Finding... findings) {
         Target target = new Target(new TopicIdPartition(Uuid.ONE_UUID, partition, "orders"), 1, BROKERS,
-            BROKERS, new Target.Cleanup(false, -1, -1, 0, false), 1000);
+            BROKERS, new Target.Cleanup(false, -1, -1, false), 1000);
         return new Result(target, List.of(findings), Set.of(), new TreeMap<>(unchecked), false, false);
     }
 
