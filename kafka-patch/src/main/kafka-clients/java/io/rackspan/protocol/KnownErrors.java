@@ -29,7 +29,7 @@ public final class KnownErrors {
     // Errors has it only behind the patch of KIP-579, and this class comes with one before that.
     private static final short INCONSISTENT_REPLICA_CONFIGURATION = 10002;
 
-    /** A second byte in requests with acks=min.insync.replicas: the client expects level 0 to reject them. */
+    /** A second byte in requests with acks=min.insync.replicas: without it, 4.3.1-5 serves them as acks=all at level 0. */
     private static final byte KNOWS_FEATURE_LEVELS = 1;
     private static final short QUORUM_ACKS = -2;
 
@@ -46,12 +46,6 @@ public final class KnownErrors {
         if (version >= FIRST_FLEXIBLE_VERSION)
             tags.add(new RawTaggedField(TAG, request.acks() == QUORUM_ACKS ?
                 new byte[] {INCONSISTENT_CONFIGURATION, KNOWS_FEATURE_LEVELS} : new byte[] {INCONSISTENT_CONFIGURATION}));
-    }
-
-    /** True for a request with acks=min.insync.replicas from a Rackspan client that may predate rackspan.version. */
-    public static boolean isFromEarlierBuild(ProduceRequestData request) {
-        byte[] declared = Tags.find(request, TAG);
-        return request.acks() == QUORUM_ACKS && declared != null && declared.length == 1;
     }
 
     /** The highest level of codes that the sender of a request declared; each level includes those below. */

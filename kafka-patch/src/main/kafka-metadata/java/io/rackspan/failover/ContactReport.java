@@ -7,9 +7,6 @@ import io.rackspan.config.FailoverSettings;
 import io.rackspan.config.FailoverTimes;
 import io.rackspan.protocol.TaggedField;
 
-import java.io.DataInput;
-import java.io.EOFException;
-import java.io.IOException;
 import java.util.List;
 
 /**
@@ -50,15 +47,7 @@ public record ContactReport(FailoverSettings settings, List<Contact> contacts, b
             new FailoverSettings(in.readBoolean(), in.readBoolean(), in.readInt()),
             TaggedField.readList(in, each ->
                 new Contact(each.readInt(), each.readLong(), each.readInt(), each.readInt())),
-            readBusy(in)));
-    }
-
-    private static boolean readBusy(DataInput in) throws IOException {
-        try {
-            return in.readBoolean();
-        } catch (EOFException e) {
-            return false; // The report of 4.3.1-3 ends with the contacts.
-        }
+            in.readBoolean()));
     }
 
     public void into(BrokerHeartbeatRequestData heartbeat) {

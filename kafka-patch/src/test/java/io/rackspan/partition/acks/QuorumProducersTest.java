@@ -2,11 +2,9 @@
 package io.rackspan.partition.acks;
 
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
-import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.network.ClientInformation;
 import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
@@ -18,7 +16,6 @@ import org.apache.kafka.server.common.MetadataVersion;
 
 import io.rackspan.metadata.RackRules;
 import io.rackspan.metadata.level.BrokerUsage;
-import io.rackspan.protocol.KnownErrors;
 
 import org.junit.jupiter.api.Test;
 
@@ -39,10 +36,10 @@ final class QuorumProducersTest {
     private int earlyHeartbeats;
     private final QuorumProducers producers = new QuorumProducers(() -> rules, () -> earlyHeartbeats++, time);
 
-    private short write(String client, ProduceRequestData request) {
-        return producers.accept(new RequestContext(new RequestHeader(ApiKeys.PRODUCE, VERSION, client, 1), client,
+    private void write(String client) {
+        producers.writes(new RequestContext(new RequestHeader(ApiKeys.PRODUCE, VERSION, client, 1), client,
             InetAddress.getLoopbackAddress(), KafkaPrincipal.ANONYMOUS, new ListenerName("PLAINTEXT"),
-            SecurityProtocol.PLAINTEXT, ClientInformation.EMPTY, false), request.setAcks((short) -2));
+            SecurityProtocol.PLAINTEXT, ClientInformation.EMPTY, false));
     }
 
     private BrokerUsage reported() {
@@ -53,11 +50,11 @@ final class QuorumProducersTest {
 
     @Test
     void producerIsReportedUntilItDisconnectsOrIsIdle() {
-        assertEquals(-2, write("a", new ProduceRequestData()));
-        write("b", new ProduceRequestData());
+        write("a");
+        write("b");
         assertEquals(List.of("client 'a' at 127.0.0.1", "client 'b' at 127.0.0.1"), reported().producers());
         time.sleep(QuorumProducers.IDLE_MS);
-        write("b", new ProduceRequestData());
+        write("b");
         time.sleep(1);
         assertEquals(List.of("client 'b' at 127.0.0.1"), reported().producers());
         producers.disconnected("b");
@@ -68,22 +65,16 @@ final class QuorumProducersTest {
     @Test
     void heartbeatNamesALimitedNumberOfProducers() {
         for (int i = 0; i < 100; i++) {
-            write(i + "x".repeat(30_000), new ProduceRequestData());
+            write(i + "x".repeat(30_000));
         }
         assertEquals(QuorumProducers.MAX_NAMED, reported().producers().size());
         assertEquals(100, reported().producerCount());
     }
 
     @Test
-    void level0ServesOnlyClientsOfEarlierBuildsAsAcksAll() {
+    void producerThatLevel0RejectsIsNotReported() {
         rules = RackRules.NONE;
-        ProduceRequestData earlier = new ProduceRequestData();
-        earlier.unknownTaggedFields().add(new RawTaggedField(10_001, new byte[] {2}));
-        assertEquals(-1, write("earlier", earlier));
-        ProduceRequestData current = new ProduceRequestData().setAcks((short) -2);
-        KnownErrors.declare(current, VERSION);
-        assertEquals(-2, write("current", current));
-        assertEquals(-2, write("other", new ProduceRequestData()));
+        write("a");
         assertEquals(BrokerUsage.NONE, reported());
     }
 }

@@ -14,25 +14,24 @@ import java.util.regex.Pattern;
  */
 public final class LevelObstacles {
 
-    /** A reason is a start, a list of names and an end. Build 4.3.1-1 began it differently. */
-    private record Reason(String start, String formerStart, String end, String lastWords) {
+    /** A reason is a start, a list of names and an end. */
+    private record Reason(String start, String end, String lastWords) {
 
         private String about(Collection<String> names) {
             return start + ": " + LevelSettings.named(names) + ". " + end + lastWords;
         }
 
         private String removeFrom(String reasons) {
-            String starts = "(" + Pattern.quote(start) + "|" + Pattern.quote(formerStart) + ")";
-            return reasons.replaceFirst("(?s)" + starts + ".*?" + Pattern.quote(lastWords) + " ?", "").trim();
+            return reasons.replaceFirst("(?s)" + Pattern.quote(start) + ".*?" + Pattern.quote(lastWords) + " ?", "")
+                .trim();
         }
     }
 
     private static final Reason SETTINGS = new Reason("These settings require the current level",
-        "Settings of the present level are in use", "Remove them with kafka-racks.sh preflight --level 0 ",
+        "Remove them with kafka-racks.sh preflight --level 0 ",
         "--remove --bootstrap-server HOST:PORT.");
     private static final Reason ELECTABLE_SETS = new Reason(
         "These topics may have records acknowledged with acks=min.insync.replicas that some in-sync replicas lack",
-        "Topics have records that were acknowledged",
         "Stop the producers that use this mode, start all brokers, and wait until kafka-topics.sh --describe ",
         "shows no electable set.");
 

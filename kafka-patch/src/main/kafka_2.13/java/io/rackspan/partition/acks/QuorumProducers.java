@@ -2,18 +2,12 @@
 package io.rackspan.partition.acks;
 
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
-import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.utils.Time;
 
-import io.rackspan.common.RackspanVersion;
 import io.rackspan.metadata.RackRules;
 import io.rackspan.metadata.level.BrokerUsage;
-import io.rackspan.protocol.KnownErrors;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 import java.util.List;
 import java.util.Map;
@@ -30,10 +24,7 @@ public final class QuorumProducers {
     static final long IDLE_MS = 30_000;
     static final int MAX_NAMED = 20;
 
-    private static final Logger LOG = LoggerFactory.getLogger(QuorumProducers.class);
     private static final int MAX_CLIENT_ID_LENGTH = 100;
-    private static final long WARNING_INTERVAL_MS = 600_000;
-    private static final short ACKS_ALL = -1;
 
     private static final class Producer {
         private final String name;
@@ -49,7 +40,6 @@ public final class QuorumProducers {
     private final Runnable heartbeatNow;
     private final Time time;
     private final Map<String, Producer> byConnection = new ConcurrentHashMap<>();
-    private volatile long nextWarningMs = Long.MIN_VALUE;
 
     /** The time of the last heartbeat that was sent early. Clients that keep reconnecting cause one a second. */
     private volatile long hurriedMs = Long.MIN_VALUE;
@@ -61,18 +51,12 @@ public final class QuorumProducers {
         this.time = time;
     }
 
-    /**
-     * Takes note of an authorized request with acks=min.insync.replicas, and returns the acks with which to serve it.
-     *
-     * <p>A cluster of the release without rackspan.version cannot be told from a stock one if it stores none of
-     * Rackspan's settings. Its producers must keep working, so at level 0 the clients of earlier builds get acks=all,
-     * which promises at least as much.
-     */
-    public short accept(RequestContext context, ProduceRequestData request) {
-        long nowMs = time.hiResClockMs();
+    /** Takes note of an authorized request with acks=min.insync.replicas, unless level 0 is going to reject it. */
+    public void writes(RequestContext context) {
         if (RackRules.isOff(rules.get())) {
-            return KnownErrors.isFromEarlierBuild(request) ? serveAsAll(context, nowMs) : request.acks();
+            return;
         }
+        long nowMs = time.hiResClockMs();
         Producer known = byConnection.get(context.connectionId());
         if (known != null) {
             known.lastWriteMs = nowMs;
@@ -82,16 +66,6 @@ public final class QuorumProducers {
                 hurry(nowMs);
             }
         }
-        return request.acks();
-    }
-
-    private short serveAsAll(RequestContext context, long nowMs) {
-        if (nowMs >= nextWarningMs) {
-            nextWarningMs = nowMs + WARNING_INTERVAL_MS;
-            LOG.warn("Serving acks=min.insync.replicas of {} as acks=all, because {} is at level 0. {}", name(context),
-                RackspanVersion.FEATURE_NAME, RackspanVersion.howToRaise());
-        }
-        return ACKS_ALL;
     }
 
     private static String name(RequestContext context) {

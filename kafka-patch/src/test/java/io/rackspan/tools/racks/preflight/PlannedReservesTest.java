@@ -9,7 +9,6 @@ import org.apache.kafka.clients.admin.ReplicaInfo;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
 
-import io.rackspan.config.PipeliningConfigs;
 import io.rackspan.config.ReserveConfigs;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.Verdict;
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.Test;
 
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 import static io.rackspan.config.ReserveConfigs.RESERVE_BYTES;
 import static io.rackspan.config.ReserveConfigs.RESERVE_ENABLE;
@@ -36,16 +34,11 @@ final class PlannedReservesTest {
     private static final long MB = 1_000_000;
     private static final Config DEFAULTS = config(Map.of());
 
-    /** A broker of the current build, which has the relay's setting. */
     private static Config config(Map<String, String> set) {
-        return formerConfig(set, new ConfigEntry(PipeliningConfigs.RELAY_ENABLE, "false"));
-    }
-
-    private static Config formerConfig(Map<String, String> set, ConfigEntry... more) {
-        return new Config(Stream.concat(Stream.of(more), ReserveConfigs.CONFIG_DEF.configKeys().values().stream()
+        return new Config(ReserveConfigs.CONFIG_DEF.configKeys().values().stream()
             .map(key -> new ConfigEntry(key.name, set.getOrDefault(key.name, key.defaultValue.toString()),
                 set.containsKey(key.name) ? ConfigSource.STATIC_BROKER_CONFIG : ConfigSource.DEFAULT_CONFIG, false,
-                false, List.of(), ConfigEntry.ConfigType.UNKNOWN, null))).toList());
+                false, List.of(), ConfigEntry.ConfigType.UNKNOWN, null)).toList());
     }
 
     private static LogDirDescription directory(long freeMb, long storedMb) {
@@ -101,10 +94,9 @@ final class PlannedReservesTest {
     }
 
     @Test
-    void reserveHasItsFullSizeIfItIsSetAndOnTheFormerBuild() {
-        Config withUnknownSetting = formerConfig(Map.of(), new ConfigEntry(PipeliningConfigs.RELAY_ENABLE, null));
-        for (Config config : List.of(formerConfig(Map.of()), withUnknownSetting,
-                config(Map.of(RESERVE_BYTES, "1073741824")), config(Map.of(RESERVE_PERCENT, "2")))) {
+    void reserveHasItsFullSizeIfItIsSet() {
+        for (Config config : List.of(config(Map.of(RESERVE_BYTES, "1073741824")),
+                config(Map.of(RESERVE_PERCENT, "2")))) {
             assertEquals(1, reserves(config, 900, 0).full().size());
         }
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.connect;
 
-import io.rackspan.config.PipeliningConfigs;
 import io.rackspan.config.ReserveConfigs;
 import io.rackspan.config.ReserveRule;
 
@@ -21,9 +20,7 @@ public final class BrokerReserve {
         if (bytes == null || bytes.value() == null || percent == null || percent.value() == null) {
             return ReserveRule.DEFAULT;
         }
-        // The reserve always has its full size in 4.3.1-4, which is the last build without a value for this setting.
-        ConfigEntry relay = config.get(PipeliningConfigs.RELAY_ENABLE);
-        boolean isFixed = !bytes.isDefault() || !percent.isDefault() || relay == null || relay.value() == null;
+        boolean isFixed = !bytes.isDefault() || !percent.isDefault();
         return new ReserveRule(Long.parseLong(bytes.value().trim()), Integer.parseInt(percent.value().trim()), isFixed);
     }
 }
