@@ -67,6 +67,9 @@ final class ReassignmentFileTest {
     void pastedToolOutputIsRejectedInsteadOfUsingTheCurrentAssignment() throws IOException {
         assertError("more than one JSON document; the second starts on line 3", VALID + VALID);
         assertError("Keep only the JSON line", "Current partition replica assignment\n" + VALID);
+        assertError("Keep only the JSON line", Files.write(folder.resolve("powershell"),
+            ("\uFEFF" + VALID + "\nProposed partition reassignment configuration\n" + VALID)
+                .getBytes(StandardCharsets.UTF_16LE)));
     }
 
     @Test
@@ -85,7 +88,7 @@ final class ReassignmentFileTest {
         assertError("the file is empty", "\uFEFF\r\n");
         assertError("does not exist", folder.resolve("none"));
         assertError("is a directory", folder);
-        assertError("not valid UTF-8", Files.write(folder.resolve("latin"),
+        assertError("Invalid UTF-8", Files.write(folder.resolve("latin"),
             VALID.replace("\"t\"", "\"\u00E9\"").getBytes(StandardCharsets.ISO_8859_1)));
     }
 }

@@ -11,9 +11,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -33,9 +30,6 @@ public final class ReassignmentFile {
     private static final ObjectMapper MAPPER = new ObjectMapper().enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION);
     private static final int MAX_MEGABYTES = 64;
     private static final int MAX_QUOTED = 60;
-    private static final String BYTE_ORDER_MARK = "\uFEFF";
-    private static final List<Charset> WIDE_CHARSETS = List.of(
-        Charset.forName("UTF-32LE"), Charset.forName("UTF-32BE"), StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE);
 
     private final String label;
     private JsonNode document;
@@ -47,7 +41,7 @@ public final class ReassignmentFile {
     /** @param option the option that named the file, for error messages */
     public static ReassignmentFile read(String option, Path path) throws UsageException {
         ReassignmentFile file = new ReassignmentFile(option + " " + path);
-        file.document = file.parse(file.decode(file.bytes(path)));
+        file.document = file.parse(file.bytes(path));
         return file;
     }
 
@@ -172,42 +166,22 @@ public final class ReassignmentFile {
             ? failure.getReason() : e.getMessage();
     }
 
-    private String decode(byte[] bytes) throws UsageException {
-        Charset charset = WIDE_CHARSETS.stream().filter(wide -> startsAsText(bytes, wide)).findFirst()
-            .orElse(StandardCharsets.UTF_8);
-        try {
-            String text = charset.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
-            return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
-        } catch (CharacterCodingException e) {
-            throw error("the file is not valid " + charset + " text. Save it as UTF-8");
-        }
-    }
-
-    /** JSON starts with a byte order mark or an ASCII character, which identifies the encoding. */
-    private static boolean startsAsText(byte[] bytes, Charset charset) {
-        int width = "{".getBytes(charset).length;
-        String first = bytes.length < width ? "" : new String(bytes, 0, width, charset);
-        return bytes.length >= width
-            && (first.isEmpty() || first.equals(BYTE_ORDER_MARK) || first.charAt(0) > 0 && first.charAt(0) < 128);
-    }
-
-    private JsonNode parse(String text) throws UsageException {
-        if (text.isBlank()) {
-            throw error("the file is empty");
-        }
-        if (text.contains("Current partition replica assignment")
-                || text.contains("Proposed partition reassignment configuration")) {
-            throw error("the file has the headings that kafka-reassign-partitions.sh prints. "
-                + "Keep only the JSON line of the proposed reassignment");
-        }
-        try (JsonParser parser = MAPPER.createParser(text)) {
+    private JsonNode parse(byte[] bytes) throws UsageException {
+        try (JsonParser parser = MAPPER.createParser(bytes)) {
             JsonNode first = MAPPER.readTree(parser);
+            if (first == null) {
+                throw error("the file is empty");
+            }
             if (first.isContainerNode() && parser.nextToken() != null) {
                 throw error("the file has more than one JSON document; the second starts on line "
                     + parser.currentTokenLocation().getLineNr() + ". Keep only the proposed reassignment");
             }
             return first;
         } catch (JsonProcessingException e) {
+            if (e.getOriginalMessage().matches("Unrecognized token '(Current|Proposed)'.*")) {
+                throw error("the file has the headings that kafka-reassign-partitions.sh prints. "
+                    + "Keep only the JSON line of the proposed reassignment");
+            }
             JsonLocation at = e.getLocation();
             // The parser appends advice about its own features and a second location, which do not help the user.
             String cause = e.getOriginalMessage().replaceFirst(
