@@ -32,7 +32,7 @@
         <module name="AvoidStarImport"/>
         <module name="ImportControl">
             <property name="file" value="${config_loc}/import-control.xml"/>
-            <property name="path" value="/src/main/kafka-tools/java/io/rackspan/tools/racks/"/>
+            <property name="path" value="/kafka-patch/src/main/[^/]+/java/io/rackspan/"/>
         </module>
         <module name="RedundantImport"/>
         <module name="UnusedImports"/>

@@ -5,36 +5,24 @@
  * them from small hooks. {@link io.rackspan.partition.PartitionHooks} handles the events that involve several gates or
  * lead to a proposal.
  *
- * <h2>Subjects</h2>
- * <ul>
- * <li>Leadership: PartitionHooks, PartitionInternals, Leadership, PendingNote, ProposalBackoff, HandOver and the
- *     classes named Electable*, with FollowerDelays.</li>
- * <li>Acknowledgements: AckQuorum, the classes named Quorum*, ProduceAcks, AcksAllScope, Exposure, HeldListOffsets,
- *     ElrGate and LedgerGate.</li>
- * <li>Coordinators: CommitRacks, StrictCommits, StrictOffsets, OffsetMarkers and LoadedOffsets.</li>
- * <li>The ISR: EarlyRemovalGate, StallWatch, WatchedFollower, FollowerLag, Receipt, SlowFollowers and
- *     ThrottleExemptions.</li>
- * <li>Rejections: RackGates, RackSpan, RackMetrics, ConsistencyGate, InternalWrites, Refusals, ShadowRefusals,
- *     Rejections and their logs, RejectedBatches, EarlyBatches, RefusedMarkers and LeaderlessMarkers.</li>
- * <li>Disks: DiskReserve and FullFollowers.</li>
- * <li>Stale leaders: LeaderDoubt, SequenceGaps, StrandedConsumers and LeaderHints.</li>
- * </ul>
+ * <p>This package holds only that connection. The rules are in the subpackages {@code stale}, {@code isr},
+ * {@code acks}, {@code rejection} and {@code minimums}, each of which imports only later ones.
  *
  * <h2>The write path</h2>
  * <ol>
- * <li>Before the append, {@link io.rackspan.partition.minimums.ConsistencyGate} rejects settings that can never be met and
- *     {@link io.rackspan.partition.minimums.RackGates} rejects a write while the ISR spans too few racks.</li>
+ * <li>Before the append, {@code ConsistencyGate} rejects settings that can never be met and {@code RackGates} rejects a
+ *     write while the ISR spans too few racks.</li>
  * <li>A write with acks=all waits for the high watermark. Four gates can hold it back: too few racks in the ISR
- *     ({@code RackGates}), a degraded range that is not recorded yet ({@link io.rackspan.partition.minimums.LedgerGate}), eligible
- *     leader replicas outside the ISR ({@link io.rackspan.partition.minimums.ElrGate}), and a member of the electable set outside
- *     the ISR ({@link io.rackspan.partition.acks.ElectableGate}).</li>
- * <li>A write with acks=min.insync.replicas waits in {@link io.rackspan.partition.acks.QuorumGates}. At level 2 it waits for
- *     the replicas that {@code ElectableGate} names, and at level 1 for any sufficient ones.
- *     {@link io.rackspan.partition.acks.AckQuorum} counts their log ends and remembers the acknowledged offset.</li>
+ *     ({@code RackGates}), a degraded range that is not recorded yet ({@code LedgerGate}), eligible leader replicas
+ *     outside the ISR ({@code ElrGate}), and a member of the electable set outside the ISR
+ *     ({@code ElectableGate}).</li>
+ * <li>A write with acks=min.insync.replicas waits in {@code QuorumGates}. At level 2 it waits for the replicas that
+ *     {@code ElectableGate} names, and at level 1 for any sufficient ones. {@code AckQuorum} counts their log ends and
+ *     remembers the acknowledged offset.</li>
  * <li>A gate that needs the controller attaches a tagged field to the next AlterPartition request, or has the unchanged
  *     ISR proposed. A partition has at most one request in flight.</li>
- * <li>{@link io.rackspan.partition.isr.EarlyRemovalGate} shortens the wait for the high watermark. Driven by the timer of
- *     {@link io.rackspan.partition.isr.StallWatch}, it has a stalled follower removed from the ISR.</li>
+ * <li>{@code EarlyRemovalGate} shortens the wait for the high watermark. Driven by the timer of {@code StallWatch}, it
+ *     has a stalled follower removed from the ISR.</li>
  * </ol>
  *
  * <h2>Locks</h2>

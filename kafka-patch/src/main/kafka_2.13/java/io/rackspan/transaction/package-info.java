@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /**
- * Shortens a transaction between distant racks. Clients, requests and log records are those of Kafka.
+ * Rackspan's rules for coordinators and transaction markers. {@link io.rackspan.transaction.StrictCommits} and
+ * {@link io.rackspan.transaction.StrictOffsets} keep a commit in as many racks as the records that it concerns.
+ *
+ * <p>Pipelining shortens a transaction between distant racks. Clients, requests and log records are those of Kafka.
  *
  * <ul>
  * <li>{@link io.rackspan.transaction.EarlyAppends} lets the coordinator continue before its last record is
