@@ -6,7 +6,6 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.EndQuorumEpochRequest;
@@ -45,7 +44,7 @@ import java.util.function.Supplier;
  * have sent, which changes only that timer. The pre-vote still needs a majority that has lost the leader too.
  * Observers learn the result of an election from {@link LeaderSearch}.
  */
-public final class EarlyElection implements NetworkChannel, MetadataPublisher {
+public final class EarlyElection extends ForwardingChannel implements MetadataPublisher {
 
     /** A dying process closes its connections and its listener in any order. */
     static final long FIRST_DELAY_MS = 50;
@@ -60,7 +59,6 @@ public final class EarlyElection implements NetworkChannel, MetadataPublisher {
 
     private final int nodeId;
     private final Map<String, ?> serverProperties;
-    private final NetworkChannel channel;
     private final Supplier<KafkaRaftClient<?>> raft;
     private final Scheduler scheduler;
     private final Time time;
@@ -71,9 +69,9 @@ public final class EarlyElection implements NetworkChannel, MetadataPublisher {
     /** @param channel carries the requests, and is closed by its owner */
     public EarlyElection(int nodeId, Map<String, ?> serverProperties, NetworkChannel channel,
                          Supplier<KafkaRaftClient<?>> raft, Scheduler scheduler, Time time) {
+        super(channel);
         this.nodeId = nodeId;
         this.serverProperties = serverProperties;
-        this.channel = channel;
         this.raft = raft;
         this.scheduler = scheduler;
         this.time = time;
@@ -141,16 +139,6 @@ public final class EarlyElection implements NetworkChannel, MetadataPublisher {
     private static boolean refuses(Node node) {
         BrokerEndPoint address = new BrokerEndPoint(node.id(), node.host(), node.port());
         return new Handshakes(address).attempt() instanceof ConnectException;
-    }
-
-    @Override
-    public int newCorrelationId() {
-        return channel.newCorrelationId();
-    }
-
-    @Override
-    public ListenerName listenerName() {
-        return channel.listenerName();
     }
 
     @Override

@@ -11,7 +11,6 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.RemoveRaftVoterRequestData;
 import org.apache.kafka.common.message.VoteRequestData;
 import org.apache.kafka.common.message.VoteResponseData;
-import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -50,11 +49,10 @@ import java.util.function.Supplier;
  * <li>Fetches carry the controller's rack.
  * </ul>
  */
-public final class Membership implements NetworkChannel {
+public final class Membership extends ForwardingChannel {
 
     private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-    private final NetworkChannel channel;
     private final BooleanSupplier isVoter;
 
     /** Null on a node that is only a broker. */
@@ -74,8 +72,8 @@ public final class Membership implements NetworkChannel {
     }
 
     Membership(String rack, NetworkChannel channel, BooleanSupplier isVoter) {
+        super(channel);
         this.rack = rack;
-        this.channel = channel;
         this.isVoter = isVoter;
     }
 
@@ -207,19 +205,5 @@ public final class Membership implements NetworkChannel {
 
     private static void respond(RaftRequest.Outbound request, ApiMessage response) {
         request.completion.complete(new RaftResponse.Inbound(request.correlationId(), response, request.destination()));
-    }
-
-    @Override
-    public int newCorrelationId() {
-        return channel.newCorrelationId();
-    }
-
-    @Override
-    public ListenerName listenerName() {
-        return channel.listenerName();
-    }
-
-    @Override
-    public void close() {
     }
 }

@@ -7,7 +7,6 @@ import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.VoteRequestData;
 import org.apache.kafka.common.message.VoteResponseData;
-import org.apache.kafka.common.network.ListenerName;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Time;
@@ -30,10 +29,9 @@ import java.util.function.Supplier;
  * <p>A vote that a {@link NewVoter} must not give or take becomes a rejection on its way. To Raft that equals a lost
  * message, so none of its own rules changes.
  */
-public final class SafeElections implements NetworkChannel {
+public final class SafeElections extends ForwardingChannel {
 
     private final int nodeId;
-    private final NetworkChannel channel;
     private final Supplier<KafkaRaftClient<?>> raft;
 
     /** Null on a node that is only a broker. */
@@ -52,9 +50,9 @@ public final class SafeElections implements NetworkChannel {
     }
 
     SafeElections(int nodeId, NewVoter voter, NetworkChannel channel, Supplier<KafkaRaftClient<?>> raft) {
+        super(channel);
         this.nodeId = nodeId;
         this.voter = voter;
-        this.channel = channel;
         this.raft = raft;
     }
 
@@ -158,19 +156,5 @@ public final class SafeElections implements NetworkChannel {
 
     private static OffsetAndEpoch logEnd(VoteRequestData.PartitionData candidate) {
         return new OffsetAndEpoch(candidate.lastOffset(), candidate.lastOffsetEpoch());
-    }
-
-    @Override
-    public int newCorrelationId() {
-        return channel.newCorrelationId();
-    }
-
-    @Override
-    public ListenerName listenerName() {
-        return channel.listenerName();
-    }
-
-    @Override
-    public void close() {
     }
 }
