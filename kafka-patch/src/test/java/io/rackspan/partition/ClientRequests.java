@@ -49,12 +49,13 @@ public final class ClientRequests {
     private ClientRequests() {
     }
 
-    public static <T extends AbstractResponse> CompletableFuture<T> send(LeaderFixture broker, AbstractRequest request) {
+    public static <T extends AbstractResponse> CompletableFuture<T> send(LeaderFixture broker,
+            AbstractRequest request) {
         return send(broker, request, mock(GroupCoordinator.class), mock(ShareCoordinator.class));
     }
 
     public static <T extends AbstractResponse> CompletableFuture<T> send(LeaderFixture broker, AbstractRequest request,
-                                                                         GroupCoordinator groups, ShareCoordinator shares) {
+            GroupCoordinator groups, ShareCoordinator shares) {
         CompletableFuture<T> response = new CompletableFuture<>();
         RequestChannel channel = mock(RequestChannel.class);
         doAnswer(call -> response.complete(call.getArgument(1))).when(channel).sendResponse(any(), any(), any());

@@ -6,7 +6,7 @@ import kafka.server.ReplicaQuota;
 
 import org.apache.kafka.common.TopicPartition;
 
-/** A follower's replication quota without the partitions that {@link io.rackspan.partition.isr.ThrottleExemptions} spares. */
+/** A follower's replication quota without the partitions that {@code ThrottleExemptions} spares. */
 record FollowerQuota(ReplicaQuota quota, ReplicaManager replicas, int follower) implements ReplicaQuota {
 
     @Override

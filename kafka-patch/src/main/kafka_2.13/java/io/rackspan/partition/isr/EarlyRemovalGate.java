@@ -219,7 +219,7 @@ public final class EarlyRemovalGate {
             follower.pace.stalled(nowMs); // Otherwise a follower whose every fetch takes too long would never return
         }
         if (isMember && lag.isAwaited() && !lag.isReplicatedElsewhere()
-                && isReplicated(lag.awaited(), this::isMemberOrRemoved)) {
+                && isReplicated(lag.awaited(), other -> isMember(other.id) || other.phase() == Phase.REMOVED)) {
             lag.markReplicatedElsewhere(nowMs);
         }
         if (isMember && lag.isStalled(nowMs)) {
@@ -315,9 +315,8 @@ public final class EarlyRemovalGate {
     @SuppressWarnings("unchecked") // T is Scala's Boolean, which Java sees as Object
     public <T> Tuple2<T, Errors> deferRejection(Tuple2<T, Errors> state) {
         Errors error = state._2();
-        boolean isRejected =
-            error == Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND || error == Errors.NOT_ENOUGH_RACKS_AFTER_APPEND;
-        if (!isRejected || watch == null) {
+        if (error != Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND && error != Errors.NOT_ENOUGH_RACKS_AFTER_APPEND
+                || watch == null) {
             return state;
         }
         List<Integer> awaited = slow.awaited();
@@ -381,10 +380,6 @@ public final class EarlyRemovalGate {
 
     private boolean isMember(int id) {
         return partition.state().isr().contains(id);
-    }
-
-    private boolean isMemberOrRemoved(WatchedFollower follower) {
-        return isMember(follower.id) || follower.phase() == Phase.REMOVED;
     }
 
     private boolean isActive(int id) {
