@@ -5,10 +5,10 @@
 <!-- Each package may import itself and only packages that are listed above it. A subpackage inherits the rules of its
      parent. "pkg" includes subpackages, and "class" names the classes of exactly these packages. -->
 <import-control pkg="io.rackspan" strategyOnMismatch="allowed">
-    <disallow pkg="io.rackspan"/>
     <allow pkg="io.rackspan.protocol"/>
     <allow pkg="io.rackspan.config"/>
     <allow pkg="io.rackspan.common"/>
+    <disallow pkg="io.rackspan"/>
 
     <subpackage name="config">
         <disallow pkg="io.rackspan.common"/>

@@ -63,15 +63,25 @@ def test_checkstyle_reports_each_defect(tmp_path: Path, capfd: pytest.CaptureFix
     assert {folder for folder, rule in reported if folder == rule} == set(JAVA_DEFECTS)
 
 
-def test_the_packages_of_kafka_racks_import_one_way(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
+def test_java_packages_import_one_way(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     """Also covers the exempt files, which the checkstyle stage does not read."""
-    tool = "kafka-patch/src/main/kafka-tools/java/io/rackspan/tools/racks"
-    exempt = [str(project_root() / name) for name in (project_root() / EXEMPT).read_text().split() if tool in name]
-    upwards = GOOD_JAVA.replace("io.rackspan;", "io.rackspan.tools.racks.common;").replace(
-        "java.util.List", "io.rackspan.tools.racks.move.List"
-    )
-    main(["checkstyle", write(tmp_path / tool / "common" / "Example.java", upwards), *exempt])
-    assert re.findall(r"(\w+)\.java:.*\[ImportControl\]$", capfd.readouterr().out, re.MULTILINE) == ["Example"]
+    sources = "kafka-patch/src/main"
+    exempt = [str(project_root() / name) for name in (project_root() / EXEMPT).read_text().split() if sources in name]
+    upwards = {
+        "tools.racks.common": "tools.racks.move",
+        "partition.acks": "partition.isr",
+        "partition.stale": "partition",
+        "metadata": "metadata.recovery",
+        "contact": "replication",
+    }
+    files = []
+    for package, imported in upwards.items():
+        text = GOOD_JAVA.replace("io.rackspan;", f"io.rackspan.{package};")
+        file = tmp_path / sources / "jar/java/io/rackspan" / package / "Example.java"
+        files.append(write(file, text.replace("java.util.List", f"io.rackspan.{imported}.List")))
+    main(["checkstyle", *files, *exempt])
+    reported = re.findall(r"([\w.]+)/\w+\.java:.*\[ImportControl\]$", capfd.readouterr().out, re.MULTILINE)
+    assert sorted(reported) == sorted(upwards)
 
 
 @needs_shellcheck
