@@ -29,8 +29,7 @@ import scala.Tuple2;
  * nobody is removed early. These rules concern availability:
  *
  * <ul>
- * <li>Only a follower that makes no progress and sends no {@code Receipt} is stalled. A slow one slows the producers,
- *     as in Kafka.</li>
+ * <li>Only a follower with no progress and no receipts is stalled. A slow one slows the producers, as in Kafka.</li>
  * <li>The high watermark does not wait for a removed follower while it {@linkplain FollowerLag#isLagging lags}.</li>
  * <li>It rejoins as soon as it has reached the high watermark.</li>
  * <li>The high watermark does not wait for a replica outside the ISR that a throttle has stopped.</li>
@@ -65,6 +64,7 @@ public final class EarlyRemovalGate {
     private final Host host;
     private final SlowFollowers slow;
     private final Runnable check = this::check;
+    private final Predicate<WatchedFollower> isMemberOrRemoved = f -> isMember(f.id) || f.phase() == Phase.REMOVED;
     private final AtomicBoolean isWatched = new AtomicBoolean();
 
     /** Empty unless this broker leads and early removal applies. Replaced, never changed. */
@@ -219,7 +219,7 @@ public final class EarlyRemovalGate {
             follower.pace.stalled(nowMs); // Otherwise a follower whose every fetch takes too long would never return
         }
         if (isMember && lag.isAwaited() && !lag.isReplicatedElsewhere()
-                && isReplicated(lag.awaited(), other -> isMember(other.id) || other.phase() == Phase.REMOVED)) {
+                && isReplicated(lag.awaited(), isMemberOrRemoved)) {
             lag.markReplicatedElsewhere(nowMs);
         }
         if (isMember && lag.isStalled(nowMs)) {
