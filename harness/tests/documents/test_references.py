@@ -14,7 +14,8 @@ from harness.tests.support.tracked_files import texts, tracked
 _ROOMS = r"(?:docs|harness|system_tests|spark_analysis|kafka-patch|campaigns|gradle)"
 _NAMED = re.compile(rf"(?<![\w/.-]){_ROOMS}(?:/[\w.-]+)+\.(?:css|gradle|j2|java|json|md|py|svg|toml|txt|yaml|yml)\b")
 _FOREIGN = re.compile(r"^[a-z][a-z0-9+.-]*:")  # https:, mailto:
-_MADE = re.compile(r"(^|/)(work|build|runs)(/|$)|NAME|VERSION|y_test")  # by a build or a run; stands for a name
+# Made by a build or a run, or standing for a name.
+_MADE = re.compile(r"(^|/)(work|build|runs|results/latest)(/|$)|NAME|VERSION|y_test")
 
 
 def _prose(text: str) -> str:
