@@ -71,6 +71,7 @@ def lose_unflushed(node: KafkaNode, tail: Tail = "none") -> Loss:
 
     A node that had been shut down cleanly has flushed everything, and loses nothing. A file that was rolled since the
     recovery points were last written (log.flush.offset.checkpoint.interval.ms) counts as not flushed: pessimistic.
+    A broker's lists of segments stay, as they may in a real power cut. They show no damage, because only ends are lost.
     Every node loses the file in which it keeps the kernel's boot id, because a real power cut changes that id.
     On a disk from `mount_disks`, the real file system decides what is lost, and the result lists nothing.
     Raises RackspanError if the node runs.
@@ -134,6 +135,4 @@ def _script(data_dir: str, lost: Loss) -> str:
         for path, begin, end in lost.zeroed
     ]
     lines += [f"rm -f -- {shlex.quote(path)}" for path in lost.removed]
-    # These lists name flushed segments, which no real power cut shortens. They are not flushed themselves.
-    lines.append(f"rm -f -- */{SEGMENT_LIST}")
     return "\n".join(lines)
