@@ -9,13 +9,19 @@ from ducktape.mark import matrix
 from harness.admin.reassignment import lead
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
+from harness.faults.power import SEGMENT_LIST
 from system_tests.lib import acks, outages, values
 from system_tests.lib.base import RackTest
 from system_tests.lib.electable_set import is_led
+from system_tests.lib.kafka_racks import ask
 from system_tests.lib.outages import SECONDS
 
 _SEGMENT_BYTES = 100  # A segment has one record.
 _STOPPED = {"start": "rm start-0/*0[01].*", "middle": "rm middle-0/*02.*", "keys": "truncate --size=10 keys-0/*01.log"}
+_UNLISTED = {
+    "first": f"rm first-0/*0[01].* first-0/{SEGMENT_LIST}",
+    "inner": f"rm inner-0/*02.* inner-0/{SEGMENT_LIST}",
+}
 _RUNNING = {"open": "rm open-0/*0[03].*", "folder": "rm -r folder-0"}
 _CORRUPT = "printf x | dd of=corrupt-0/00000000000000000002.log bs=1 seek=66 conv=notrunc"
 
@@ -42,7 +48,7 @@ class DamagedLogs(RackTest):
             kafka.kafka.wait_in_sync(SECONDS)
 
             kafka.kafka.stop("a1")
-            values.in_data_dir(node, " && ".join([*_STOPPED.values(), "rm single-0/*02.*"]))
+            values.in_data_dir(node, " && ".join([*_STOPPED.values(), *_UNLISTED.values(), "rm single-0/*02.*"]))
             kafka.kafka.start("a1")
             kafka.kafka.wait_in_sync(SECONDS)
             for topic in logs:
@@ -51,6 +57,9 @@ class DamagedLogs(RackTest):
             values.expect_logs(kafka, logs)
             assert kafka.logged("a1", "single-0 has lost at offsets 2 to 2 are gone")
             assert len(kafka.logged("a1", "are gone", ["server.log"])) == 1
+            if others == "rackspan":
+                texts = [each["text"] for each in ask(kafka, "status")[1]["warnings"] if each["kind"] == "lost-records"]
+                assert len(texts) == 1 and "Broker 1 has lost records in single-0 (offsets 2 to 2)" in texts[0], texts
 
             kafka.kafka.stop("a1")
             del logs["single"]
@@ -58,7 +67,7 @@ class DamagedLogs(RackTest):
 
     def _write(self, kafka: KafkaRacks) -> dict[str, list[str]]:
         logs = {}
-        for topic in (*_STOPPED, *_RUNNING, "corrupt", "single"):
+        for topic in (*_STOPPED, *_UNLISTED, *_RUNNING, "corrupt", "single"):
             replicas = [1] if topic == "single" else [1, 2, 3]
             policy = "compact" if topic == "keys" else "delete"
             settings = {"internal_segment_bytes": _SEGMENT_BYTES, "min_insync_replicas": min(2, len(replicas))}

@@ -14,6 +14,7 @@ from harness.faults.power import SEGMENT_LIST
 RECORDS, RECORD_BYTES, SEGMENT_BYTES = 12, 250_000, 1 << 20  # Segments start at 0, 4 and 8. A batch has one record.
 _PER_SEGMENT = 4
 _CRC, _AFTER_CRC = 17, 21
+_NO_SEGMENTS = bytes(8)  # The numbers of segments and of damaged ranges.
 _PREFIX = struct.Struct(">qi")  # The base offset of a batch, and the number of bytes that follow.
 
 
@@ -28,8 +29,8 @@ class Damage:
     offsets: tuple[int, int]
 
     def apply(self, folder: Path) -> None:
-        """Rewrites the segment, or deletes it if nothing is left. The log has no list, as after an upgrade."""
-        (folder / SEGMENT_LIST).unlink(missing_ok=True)
+        """Rewrites the segment, or deletes it if nothing is left. An empty list of segments hides that."""
+        (folder / SEGMENT_LIST).write_bytes(_NO_SEGMENTS + struct.pack(">I", calc_crc32c(_NO_SEGMENTS)))
         base = self.first - self.first % _PER_SEGMENT
         file = folder / f"{base:020}.log"
         data = file.read_bytes()

@@ -127,6 +127,18 @@ final class PlainRecoveryTest extends RecoveringTopic {
         assertEquals(1, controller.leader());
     }
 
+    /** The last leader may have been rolled back to before a deletion that every replica had. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1})
+    void aProvenLogWinsATie(int level) throws Exception {
+        loseAll(level, true);
+        returnAfterPowerCut(1);
+        returnAfterCrash(2);
+        report(1, 100);
+        report(2, 100);
+        assertEquals(2, controller.leader());
+    }
+
     private void restoreTheLastLeader(int level, long committed) throws Exception {
         create(level, true);
         // Broker 1 is backed up with offsets 50 to 54 of epoch 0, which it truncates when it returns.

@@ -76,7 +76,7 @@ class PurgesTest {
             broker.time.scheduler, new BrokerTopicStats(), broker.time, 60_000,
             new ProducerStateManagerConfig(600_000, false), 600_000, new LogDirFailureChannel(1), true,
             Optional.of(Uuid.randomUuid())));
-        Purges.track(follower.log, List::of);
+        Purges.track(follower.log, List::of, replica -> true);
     }
 
     @AfterEach
@@ -99,8 +99,12 @@ class PurgesTest {
         play(race, List.of(1, 2));
         assertEquals(0, restarts);
         assertTrue(follower.contents().contains(race.missed.split(" ")[0]), follower.contents()::toString);
+        leader.compact();
+        assertEquals(List.of(3), Purges.of(leader.log).keptFor());
+        catchUp();
 
         broker.controllerChangesIsr(List.of(1, 2, 3));
+        assertEquals(List.of(), Purges.of(leader.log).keptFor());
         leader.compact();
         // The follower's clock has to pass the delete horizons that it has copied.
         follower.compact();
@@ -115,6 +119,22 @@ class PurgesTest {
         play(race, List.of(1, 2, 3));
         assertEquals(1, restarts);
         assertEquals(leader.contents(), follower.contents());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aFollowerStartsOverAlsoIfItsLeaderHasLostTheHighWatermark(Race race) throws Exception {
+        leader.write(race.before);
+        catchUp();
+        leader.write(race.missed);
+        leader.compact();
+        leader.write(race.after);
+        broker.controllerChangesIsr(List.of(1, 2));
+        broker.publish(broker.electing(1));
+        leader.log.updateHighWatermark(0);
+        assertFalse(Purges.of(leader.log).mayBeMissedBy(2, 1, 9), "the partition counts on broker 2");
+        catchUp();
+        assertEquals(1, restarts);
     }
 
     @Test
@@ -156,7 +176,7 @@ class PurgesTest {
         leader.write("a=1 b=1 a=");
         leader.compact();
         catchUp();
-        Purges.track(follower.log, List::of);
+        Purges.track(follower.log, List::of, replica -> true);
         assertTrue(Purges.of(follower.log).mayBeMissedBy(2, 2, 5));
         assertFalse(Purges.of(follower.log).mayBeMissedBy(2, follower.log.logEndOffset(), 5));
     }
@@ -172,7 +192,7 @@ class PurgesTest {
         leader.compact();
         assertTrue(moved.hasMissed(source));
         moved.beforeMove(source);
-        Purges.track(follower.log, List::of);
+        Purges.track(follower.log, List::of, replica -> true);
         assertFalse(Purges.of(follower.log).hasMissed(source));
     }
 

@@ -33,6 +33,7 @@ import static org.mockito.Mockito.when;
 final class CheckpointsTest {
 
     private static final String SEGMENT = "orders-0/00000000000000000000.log";
+    private static final String TOPIC_ID = "orders-0/partition.metadata";
 
     @TempDir
     private Path directory;
@@ -40,6 +41,7 @@ final class CheckpointsTest {
     @BeforeEach
     void stopCleanly() throws IOException {
         Files.createDirectory(directory.resolve("orders-0"));
+        Files.writeString(directory.resolve(TOPIC_ID), "version: 0");
         Files.write(directory.resolve(SEGMENT), batch(0));
         Files.write(directory.resolve(SEGMENT), batch(5), StandardOpenOption.APPEND);
         Files.writeString(directory.resolve(Checkpoints.RECOVERY_POINTS), "0\n1\norders 0 10\n");
@@ -62,7 +64,7 @@ final class CheckpointsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"orders-0", SEGMENT, Checkpoints.RECOVERY_POINTS})
+    @ValueSource(strings = {"orders-0", SEGMENT, TOPIC_ID, Checkpoints.RECOVERY_POINTS})
     void aDeletionIsNoticed(String deleted) throws IOException {
         assertFalse(checkpoints().areLogsMissing());
         Utils.delete(directory.resolve(deleted).toFile());

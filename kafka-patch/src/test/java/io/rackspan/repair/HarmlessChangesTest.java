@@ -111,6 +111,8 @@ final class HarmlessChangesTest extends ThreeReplicas {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void missingOrTornList(boolean isTorn) throws IOException {
+        deleteBelow(4);
+        time.sleep(120_000);
         first.stop(true);
         byte[] bytes = Files.readAllBytes(list);
         Files.delete(list);
@@ -118,7 +120,6 @@ final class HarmlessChangesTest extends ThreeReplicas {
             bytes[20]++;
             Files.write(list, bytes);
         }
-        first.delete(0);
         first.start();
         assertTrue(SegmentList.FILE_NAME.endsWith(".deleted"));
         assertHarmless(allBut(0, 4));

@@ -25,6 +25,7 @@ import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.apache.kafka.storage.log.metrics.BrokerTopicStats;
 
+import io.rackspan.recovery.UnlistedLosses;
 import io.rackspan.storage.CheckedReads;
 import io.rackspan.storage.SegmentList;
 
@@ -52,6 +53,7 @@ final class Replica {
     UnifiedLog log;
     boolean isDown;
     boolean wasClosed;
+    long storedStart;
     private final MockTime time;
 
     Replica(Path directory, MockTime time) {
@@ -61,10 +63,12 @@ final class Replica {
 
     /** The stored recovery point is 0, as in the minute after the first rolls. */
     void start() throws IOException {
-        long recoveryPoint = SegmentList.beforeLoading(folder, wasClosed ? log.logEndOffset() : 0);
-        log = UnifiedLog.create(folder, new LogConfig(config), 0, recoveryPoint, time.scheduler, new BrokerTopicStats(),
-            time, 60_000, new ProducerStateManagerConfig(600_000, false), 600_000, new LogDirFailureChannel(1),
-            wasClosed, Optional.of(TOPIC_ID), new ConcurrentHashMap<>(), true,
+        long stored = wasClosed ? log.logEndOffset() : 0;
+        UnlistedLosses.find(folder, new LogConfig(config), storedStart, stored);
+        long recoveryPoint = SegmentList.beforeLoading(folder, stored);
+        log = UnifiedLog.create(folder, new LogConfig(config), storedStart, recoveryPoint, time.scheduler,
+            new BrokerTopicStats(), time, 60_000, new ProducerStateManagerConfig(600_000, false), 600_000,
+            new LogDirFailureChannel(1), wasClosed, Optional.of(TOPIC_ID), new ConcurrentHashMap<>(), true,
             LogOffsetsListener.NO_OP_OFFSETS_LISTENER);
         log.trackDamage();
         log.updateHighWatermark(log.logEndOffset());

@@ -50,6 +50,7 @@ public final class LogDamage {
     private SegmentList stored;
     private volatile long listedEnd;
     private volatile List<Gap> gaps = List.of();
+    private volatile List<Gap> gone = List.of();
     private volatile boolean isClosed;
     private volatile boolean isWithheld;
     private volatile boolean refusesAppends;
@@ -135,6 +136,17 @@ public final class LogDamage {
             gaps = Gaps.union(Gaps.without(gaps, range.from(), range.to()), remaining);
             list(true);
         }
+    }
+
+    /** Continues without these offsets. */
+    public void giveUp(Gap gap) {
+        gone = Gaps.union(gone, List.of(gap));
+        set(gap, List.of());
+    }
+
+    /** The offsets that were given up since the broker started. */
+    public List<Gap> gone() {
+        return gone;
     }
 
     private void warn(List<Gap> found, String cause) {

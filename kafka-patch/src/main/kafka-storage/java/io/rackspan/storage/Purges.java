@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
 /**
@@ -34,7 +35,7 @@ public final class Purges {
     private static final Logger LOG = LoggerFactory.getLogger(Purges.class);
 
     /** For a log that is no broker's replica. */
-    private static final Purges UNTRACKED = new Purges(null, List::of);
+    private static final Purges UNTRACKED = new Purges(null, List::of, replica -> true);
 
     /**
      * @param end     nothing was purged at or above this offset
@@ -64,25 +65,29 @@ public final class Purges {
 
     private final UnifiedLog log;
     private final Supplier<List<Integer>> absentReplicas;
+    private final IntPredicate isHolder;
 
     /** The followers that began with an empty log after the last purge, and the leader epoch in which they did. */
     private final Map<Integer, Integer> copying = new ConcurrentHashMap<>();
 
     private volatile Offsets offsets = new Offsets(0, 0);
     private volatile long nextWarningMs;
+    private volatile boolean hasKept;
 
-    private Purges(UnifiedLog log, Supplier<List<Integer>> absentReplicas) {
+    private Purges(UnifiedLog log, Supplier<List<Integer>> absentReplicas, IntPredicate isHolder) {
         this.log = log;
         this.absentReplicas = absentReplicas;
+        this.isHolder = isHolder;
     }
 
     /**
      * Call it before the cleaner or a fetcher can find the log.
      *
      * @param absentReplicas gives the assigned replicas that are not in sync
+     * @param isHolder       true for a replica that the controller knows to have every acknowledged record
      */
-    public static void track(UnifiedLog log, Supplier<List<Integer>> absentReplicas) {
-        Purges purges = new Purges(log, absentReplicas);
+    public static void track(UnifiedLog log, Supplier<List<Integer>> absentReplicas, IntPredicate isHolder) {
+        Purges purges = new Purges(log, absentReplicas, isHolder);
         if (purges.file().exists()) {
             try {
                 purges.checkpoint().read().forEach(stored -> purges.offsets = stored);
@@ -116,6 +121,11 @@ public final class Purges {
         }
     }
 
+    /** The replicas for which the cleaner keeps expired tombstones or markers. */
+    public List<Integer> keptFor() {
+        return hasKept ? absentReplicas.get() : List.of();
+    }
+
     /** Call it before the cleaner reads a group of segments. */
     public Group beginGroup(long nowMs) {
         return new Group(absentReplicas.get(), nowMs);
@@ -135,6 +145,7 @@ public final class Purges {
 
         /** Call it for a tombstone or marker that Kafka would remove. If it returns false, the cleaner keeps that. */
         public boolean purges(long offset) {
+            hasKept = !absent.isEmpty();
             if (absent.isEmpty()) {
                 end = Math.max(end, offset + 1);
             } else if (nowMs >= nextWarningMs) {
@@ -180,11 +191,20 @@ public final class Purges {
 
     /**
      * On a leader: true if a follower with records up to this offset may need something that was purged. That is never
-     * a follower which has reached the high watermark.
+     * a follower on which the partition may count.
      */
     public boolean mayBeMissedBy(int follower, long endOffset, int leaderEpoch) {
-        return endOffset < offsets.end && endOffset < log.highWatermark()
+        return endOffset < offsets.end && isBehind(follower, endOffset)
             && copying.getOrDefault(follower, -1) != leaderEpoch;
+    }
+
+    /**
+     * The high watermark of a new leader can be outdated or lost. A follower joins the ISR only when it has also
+     * reached the start of the leader's epoch.
+     */
+    private boolean isBehind(int follower, long endOffset) {
+        return endOffset < log.highWatermark() || !isHolder.test(follower)
+            && log.leaderEpochCache().latestEntry().filter(epoch -> endOffset < epoch.startOffset()).isPresent();
     }
 
     /** On a follower, before an append. An empty log inherits the leader's purges, all below its high watermark. */

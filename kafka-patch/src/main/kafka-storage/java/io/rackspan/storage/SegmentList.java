@@ -45,6 +45,17 @@ public record SegmentList(List<Entry> segments, List<Gap> damage) {
      */
     record Entry(long base, long end, long bytes, long abortedBytes) { }
 
+    /** False if the list is missing or torn. */
+    public static boolean exists(File folder) {
+        return read(folder) != EMPTY;
+    }
+
+    /** Gives a log without a list one that names a lost segment for each of these ranges. */
+    public static void listMissing(File folder, List<Gap> lost) throws IOException {
+        new SegmentList(lost.stream().map(gap -> new Entry(gap.from(), gap.to(), Long.MAX_VALUE, 0)).toList(),
+            List.of()).write(folder, true);
+    }
+
     /** True if a log that is not loaded yet has lost something since its list was written. */
     public static boolean hasNewLoss(File folder) {
         return !read(folder).losses(folder).isEmpty();
@@ -119,7 +130,8 @@ public record SegmentList(List<Entry> segments, List<Gap> damage) {
         return new SegmentList(segments.stream().filter(entry -> !wasRemoved(folder, entry)).toList(), damage);
     }
 
-    private static TreeSet<Long> bases(File folder) {
+    /** The base offsets of the segments in a folder. */
+    public static TreeSet<Long> bases(File folder) {
         String[] names = folder.list((unused, name) -> name.matches("\\d{20}\\" + LogFileUtils.LOG_FILE_SUFFIX));
         return new TreeSet<>(Arrays.stream(Objects.requireNonNullElse(names, new String[0]))
             .map(LogFileUtils::offsetFromFileName).toList());

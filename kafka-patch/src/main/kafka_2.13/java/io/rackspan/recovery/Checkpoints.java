@@ -5,6 +5,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.storage.internals.checkpoint.CleanShutdownFileHandler;
 import org.apache.kafka.storage.internals.checkpoint.OffsetCheckpointFile;
+import org.apache.kafka.storage.internals.checkpoint.PartitionMetadataFile;
 import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
@@ -63,6 +64,10 @@ final class Checkpoints {
             .filter(folder -> folder.getName().matches(".+-\\d+")).anyMatch(SegmentList::hasNewLoss);
     }
 
+    Map<TopicPartition, Long> highWatermarks() {
+        return highWatermarks.orElse(Map.of());
+    }
+
     /** After a clean shutdown, which stores every log end as a recovery point: true if a log is gone or shorter. */
     boolean areLogsMissing() {
         if (hasLostSegments
@@ -117,7 +122,9 @@ final class Checkpoints {
     }
 
     private long endOffset(TopicPartition partition) {
+        // Kafka replaces a log without a topic id by an empty one, but only after the broker has registered.
         return directories.stream().map(directory -> folder(directory, partition))
+            .filter(folder -> PartitionMetadataFile.newFile(folder).length() > 0)
             .mapToLong(SegmentFiles::endOffset).max().orElse(-1);
     }
 
@@ -131,7 +138,9 @@ final class Checkpoints {
             File file = new File(directory, name);
             try {
                 if (file.exists()) {
-                    offsets.putAll(new OffsetCheckpointFile(file, new LogDirFailureChannel(1)).read());
+                    // A log that is moving to another directory is in both.
+                    new OffsetCheckpointFile(file, new LogDirFailureChannel(1)).read()
+                        .forEach((partition, offset) -> offsets.merge(partition, offset, Math::max));
                 }
             } catch (IOException | KafkaStorageException e) {
                 LOG.warn("Cannot read {}: {}. This broker may have lost data.", file, e.toString());

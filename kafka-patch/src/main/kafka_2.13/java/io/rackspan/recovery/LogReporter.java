@@ -63,6 +63,7 @@ public final class LogReporter implements MetadataPublisher {
     private final boolean cleanStart;
     private final Runnable heartbeatNow;
     private final MemoryEnds memoryEnds;
+    private final CommittedEpochs committed;
 
     /** The broker epoch of the process that shut down cleanly, or -1. */
     private final long cleanEpoch;
@@ -106,6 +107,7 @@ public final class LogReporter implements MetadataPublisher {
         this.memoryEnds = directories.get().values().stream().min(Uuid::compareTo)
             .map(directory -> new MemoryEnds(sharedMemory, directory)).orElseGet(MemoryEnds::new);
         this.checkpoints = new Checkpoints(directories.get().keySet());
+        this.committed = new CommittedEpochs(directories.get().keySet(), checkpoints.highWatermarks());
         if (hasMarker && !cleanStart) {
             logsAreMissing = true;
         } else if (cleanStart && checkpoints.areLogsMissing()) {
@@ -119,6 +121,10 @@ public final class LogReporter implements MetadataPublisher {
 
     public MemoryEnds memoryEnds() {
         return memoryEnds;
+    }
+
+    public CommittedEpochs committedEpochs() {
+        return committed;
     }
 
     /**
@@ -157,6 +163,7 @@ public final class LogReporter implements MetadataPublisher {
     public void afterShutdown() {
         CleanStop.record(directories.get().keySet());
         memoryEnds.delete();
+        committed.store();
     }
 
     @Override
@@ -265,7 +272,7 @@ public final class LogReporter implements MetadataPublisher {
             .map(entry -> new LogReport.Epoch(entry.epoch(), entry.startOffset())).toList();
         LogReport report =
             new LogReport(brokerId, own.brokerEpoch, own.provenEpochs.get(0), log.logEndOffset(), epochs, cleanStart)
-                .committedBelow(log.highWatermark()).from(Math.max(log.logStartOffset(), now.leaderless.get(id)));
+                .committedBelow(committed.end(log)).from(Math.max(log.logStartOffset(), now.leaderless.get(id)));
         int leaderEpoch = now.image.topics().getPartition(id.topicId(), id.partition()).leaderEpoch;
         entries.add(new LogReports.Entry(id.topicId(), id.partition(), leaderEpoch, directory, report));
     }

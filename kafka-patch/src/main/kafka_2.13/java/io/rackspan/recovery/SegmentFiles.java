@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.Comparator;
 
-/** Inspects the newest segment of a cleanly closed log without loading it, by reading the last few batch headers. */
+/** Inspects the end of a closed segment without loading it, by reading the last few batch headers. */
 final class SegmentFiles {
 
     /** Positions in a batch, from Kafka's record format. The length counts the bytes that follow it. */
@@ -26,10 +26,17 @@ final class SegmentFiles {
         if (segment == null) {
             return -1;
         }
-        try (RandomAccessFile log = new RandomAccessFile(segment, "r")) {
-            return seekAfterLastBatch(segment, log);
+        try {
+            return endOfSegment(segment);
         } catch (IOException | NumberFormatException e) {
             return -1;
+        }
+    }
+
+    /** The offset after the last complete batch of a segment that is closed. */
+    static long endOfSegment(File segment) throws IOException {
+        try (RandomAccessFile log = new RandomAccessFile(segment, "r")) {
+            return seekAfterLastBatch(segment, log);
         }
     }
 

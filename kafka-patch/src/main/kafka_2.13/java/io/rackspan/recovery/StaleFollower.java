@@ -11,6 +11,7 @@ import org.apache.kafka.storage.internals.log.FetchDataInfo;
 import org.apache.kafka.storage.internals.log.LogReadInfo;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
+import io.rackspan.metadata.recovery.RecoveryRules;
 import io.rackspan.storage.Purges;
 
 import org.slf4j.Logger;
@@ -30,9 +31,10 @@ public final class StaleFollower {
     /** Call it for each log that is loaded or created. A broker's repository of settings is its metadata cache. */
     public static void protect(UnifiedLog log, ConfigRepository repository) {
         if (repository instanceof KRaftMetadataCache metadata) {
-            Purges.track(log, () -> outOfSync(log.topicId()
-                .map(id -> metadata.currentImage().topics().getPartition(id, log.topicPartition().partition()))
-                .orElse(null)));
+            Purges.track(log, () -> outOfSync(LocalLogs.partition(log, metadata.currentImage())), replica -> {
+                PartitionRegistration partition = LocalLogs.partition(log, metadata.currentImage());
+                return partition == null || RecoveryRules.isHolder(partition, replica);
+            });
         }
     }
 

@@ -246,7 +246,7 @@ final class LogRepair {
             log.maybeIncrementLogStartOffset(Math.min(gap.to(), damage.endOf(gap.from())),
                 LogStartOffsetIncrementReason.SegmentDeletion);
         }
-        damage.set(gap, List.of());
+        damage.giveUp(gap);
         examined = Gaps.without(examined, gap.from(), gap.to());
         return true;
     }

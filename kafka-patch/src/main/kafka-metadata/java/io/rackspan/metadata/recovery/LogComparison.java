@@ -177,9 +177,13 @@ final class LogComparison {
         return without(current, this::isAbandoned).stream().reduce(this::better);
     }
 
-    /** Of two equal logs, that of a suspect has followed the last leader, including deletions that nobody reported. */
+    /**
+     * Of two equal logs, that of a suspect has followed the last leader, including deletions that nobody reported.
+     * Without a proof it may have been rolled back to before them.
+     */
     private LogReport better(LogReport first, LogReport second) {
-        return LENGTH.thenComparing(this::isSuspect).compare(second, first) > 0 ? second : first;
+        return LENGTH.thenComparing(this::isSuspect).thenComparing(this::isProven).compare(second, first) > 0
+            ? second : first;
     }
 
     private static List<LogReport> without(List<LogReport> logs, BiPredicate<LogReport, LogReport> losesTo) {

@@ -118,6 +118,9 @@ final class StatusReport {
         if (FailedReplicas.answer(output) == Verdict.NO) {
             parts.add("replicas have stopped copying");
         }
+        if (LogWarnings.answer(output) == Verdict.NO) {
+            parts.add("logs are damaged");
+        }
         return quorum + String.join("; ", parts) + ".";
     }
 

@@ -96,6 +96,7 @@ public final class StatusVerb implements Verb {
         QuorumWarnings.read(call, view).addTo(call.output(), view, call.output().isJson());
         Collection<Topic> topics = call.selectedTopics(view);
         FailedReplicas.read(call, view, topics).addTo(call.output());
+        LogWarnings.read(call, topics).addTo(call.output());
         TransactionCluster cluster = new AdminTransactionCluster(call.admin(), call.connection().gateway().id(),
             snapshot.reach().silent(), TRANSACTIONS_TIMEOUT_MS);
         StuckTransactions transactions =
@@ -120,7 +121,7 @@ public final class StatusVerb implements Verb {
             .and(Verdict.of(DiskWarnings.effectOnWrites(output).isEmpty() && QuorumWarnings.defect(output).isEmpty()));
         answer = answer.and(transactions.answer()).and(NodeWarnings.areDisksKnown(output)).and(FailedReplicas.answer(output));
         List<String> blocked = BlockedCommits.in(view, topics).topics().stream().map(Topic::name).toList();
-        answer = answer.and(Verdict.of(blocked.isEmpty()));
+        answer = answer.and(Verdict.of(blocked.isEmpty())).and(LogWarnings.answer(output));
         // A degraded topic accepts writes on either side of a cut.
         if (output.reach().splitsAnIsr(topics.stream().filter(topic -> DegradeVerb.of(topic) == null).toList())) {
             answer = output.confirm(answer, List.of());
