@@ -5,8 +5,9 @@ A workload's own file is a campaign of one part.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
+from functools import cache, partial
 from pathlib import Path
 from typing import Any, Literal, get_args
 
@@ -16,12 +17,14 @@ from harness.benchmark import openmessaging, workload
 from harness.benchmark.workload import Workload
 from harness.common.errors import RackspanError, usage_error
 from harness.common.validation import validated
-from harness.input_files.errors import unknown
+from harness.input_files.errors import InvalidValue, unknown
 from harness.input_files.located import overlaid, place_of
 from harness.input_files.models import Strict
 from harness.spec.cluster_spec import Name
 
 Section = Literal["no-delay", "ordinary", "curves", "transactions", "failover", "price", "relay", "headline"]
+
+_MOST_TRIALS = 1000  # of all parts together
 
 
 class Part(Strict):
@@ -37,7 +40,7 @@ class Part(Strict):
     )
     workload: str = Field("", description="a shipped workload, or a path relative to the campaign's folder")
     modes: list[str] = Field(default_factory=list, description="the modes to run; default: all")
-    times: int = Field(1, ge=1, le=1000, description="number of trials, each on a new cluster")
+    times: int = Field(1, ge=1, le=_MOST_TRIALS, description="number of trials, each on a new cluster")
     change: dict[str, Any] = Field(
         default_factory=dict, description="overrides for workload keys; nested mappings are merged"
     )
@@ -58,6 +61,12 @@ class _File(Strict):
     name: Name
     about: str = Field("", description="one sentence that describes the campaign")
     parts: list[Part] = Field(min_length=1, max_length=100)
+
+    @model_validator(mode="after")
+    def _few_trials(self) -> _File:
+        if (trials := sum(part.times for part in self.parts)) > _MOST_TRIALS:
+            raise InvalidValue(["parts"], f"{trials:,} trials exceed the limit of {_MOST_TRIALS:,}")
+        return self
 
 
 @dataclass(frozen=True)
@@ -144,7 +153,8 @@ def load(name: str, model: type[Workload] = Workload, *, on_stock: bool = False,
     Raises RackspanError (exit code 2).
     """
     target = openmessaging.Target(model is not Workload, on_stock, cores)
-    path, data = _document(name, target)
+    read = cache(partial(_document, target=target))  # Many parts can name one file.
+    path, data = read(name)
     if not isinstance(data, dict) or "parts" not in data:
         only = workload.checked(data, str(path), model)
         return Campaign(only.name, (only,))
@@ -156,7 +166,7 @@ def load(name: str, model: type[Workload] = Workload, *, on_stock: bool = False,
         begin="begin with `apiVersion: rackspan/v1`, `name:` and `parts:`, as campaigns/near-far.yaml does",
         do="correct it; docs/reference/input-files.md describes the keys",
     )
-    parts = [(part.times, _part(path, data, number, part, model, target)) for number, part in enumerate(file.parts)]
+    parts = [(part.times, _part(path, data, number, part, model, read)) for number, part in enumerate(file.parts)]
     return Campaign(file.name, tuple(one for times, one in parts for _ in range(times)))
 
 
@@ -171,7 +181,7 @@ def _part(
     number: int,
     part: Part,
     model: type[Workload],
-    target: openmessaging.Target,
+    read: Callable[[str], tuple[Path, object]],
 ) -> AnyPart:
     where = f"parts.{number} of {campaign}"
     place = place_of(written, ["parts", number])
@@ -184,7 +194,7 @@ def _part(
             return Outage(part.scenario)
         return Scorecard(sections=tuple(dict.fromkeys(part.sections))) if part.sections else Scorecard()
     by_path = workload.is_yaml(Path(part.workload))
-    path, data = _document(str(campaign.parent / part.workload) if by_path else part.workload, target)
+    path, data = read(str(campaign.parent / part.workload) if by_path else part.workload)
     if isinstance(data, dict) and "parts" in data:
         raise usage_error(
             f"{where} is not valid", observed=f"{line}{path.name} is a campaign itself", do="list its workloads instead"

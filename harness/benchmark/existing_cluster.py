@@ -24,6 +24,7 @@ from harness.benchmark.tuner import Tuner
 from harness.common.errors import usage_error
 from harness.common.progress import Progress
 from harness.distribution.locate import Distribution, find
+from harness.input_files import limits
 from harness.load.client import LoadClient
 from harness.load.command import Produce
 from harness.load.load_clients import LoadClients, load_clients, priority
@@ -76,6 +77,12 @@ class ExistingCluster:
                 observed="it is not a readable regular file" if os.access(file, os.F_OK) else "no such file",
                 do="give the path of a properties file; a pipe does not work, because each client reads it",
             )
+        try:
+            if file is not None and b"\0" in limits.read_bytes(file, limits.SETTINGS_BYTES):
+                raise ValueError("it is binary or UTF-16, so Kafka's clients would ignore its settings")
+        except (OSError, ValueError) as e:
+            do = "give a file that has only client properties, saved as for Kafka's tools"
+            raise usage_error(f"cannot read the command config {file}", observed=str(e), do=do) from e
 
 
 @dataclass(frozen=True)

@@ -13,9 +13,11 @@ from typing import Any
 from harness.common import seeds
 from harness.common.errors import usage_error
 from harness.common.progress import Progress
+from harness.input_files import limits
 
 GLOBALS_FILE = "RACKSPAN_GLOBALS_FILE"  # environment variable of ducktape
 LEFT_OUT = "left out: "  # starts a line of ducktape's output that names tests which do not run
+_CONFIG_BYTES = 16 * limits.KIB  # The time to parse it grows with the square of its options.
 
 
 @dataclass(frozen=True)
@@ -41,16 +43,27 @@ class Options:
         if self.globals.lstrip().startswith(("{", "[")):
             return _json_object("--globals", self.globals)
         try:
-            return _json_object(f"--globals {self.globals}", Path(self.globals).read_text(encoding="utf-8-sig"))
-        except (OSError, UnicodeError) as e:
+            return _json_object(
+                f"--globals {self.globals}", limits.read_bytes(Path(self.globals), limits.SETTINGS_BYTES)
+            )
+        except (OSError, limits.LimitError) as e:
             raise usage_error("cannot read --globals", observed=str(e), do="pass a JSON object or its file") from e
 
     def with_configured(self, progress: Progress) -> Options:
         """Fills in the options of .ducktape/config and ~/.ducktape/config. Raises RackspanError (exit code 2)."""
+        from ducktape.command_line.defaults import ConsoleDefaults
         from ducktape.command_line.parse_args import create_ducktape_parser, parse_args
 
         try:
+            for file in map(
+                Path.expanduser, map(Path, (ConsoleDefaults.PROJECT_CONFIG_FILE, ConsoleDefaults.USER_CONFIG_FILE))
+            ):
+                if file.exists():
+                    limits.read_bytes(file, _CONFIG_BYTES)
             configured: Mapping[str, Any] = parse_args(["."])
+        except (OSError, ValueError) as e:
+            do = "keep only ducktape's options in it, as text in UTF-8"
+            raise usage_error("cannot read .ducktape/config or ~/.ducktape/config", observed=str(e), do=do) from e
         except SystemExit as e:
             raise usage_error(
                 "ducktape cannot run tests with its configuration",
@@ -75,10 +88,12 @@ class Options:
         return words
 
 
-def _json_object(option: str, text: str) -> dict[str, Any]:
+def _json_object(option: str, text: str | bytes) -> dict[str, Any]:
     do = f"write a JSON object, such as {shlex.quote(json.dumps({'name': 'value'}))}"
     try:
-        value = json.loads(text)
+        value = limits.parse_json(text)
+    except limits.LimitError as e:
+        raise usage_error(f"invalid {option}", observed=str(e), do=do) from e
     except ValueError as e:
         raise usage_error(f"invalid {option}", observed=f"it is not JSON: {e}", do=do) from e
     if not isinstance(value, dict):

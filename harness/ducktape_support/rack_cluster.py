@@ -6,7 +6,6 @@ machine; which address and folder it has is settled when a service brings its no
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
@@ -22,9 +21,11 @@ from harness.backends.local import LocalHost
 from harness.common.errors import usage_error
 from harness.common.paths import state_home
 from harness.ducktape_support.host_account import HostAccount
+from harness.input_files import limits
 
 CLIENT = "client"
 SLOTS = {"a": 24, "b": 24, "c": 24, "d": 24, CLIENT: 160}
+_MOST_SLOTS = 10_000
 
 
 class RackCluster(Cluster):  # type: ignore[misc]  # ducktape has no types
@@ -88,7 +89,12 @@ def _node(node_type: str, number: int) -> ClusterNode:
 def _read(cluster_file: str | None) -> Any:
     if cluster_file is None or not Path(cluster_file).exists():
         return {"slots": SLOTS}
-    return json.loads(Path(cluster_file).read_text(encoding="utf-8"))
+    try:
+        return limits.read_json(Path(cluster_file), limits.SETTINGS_BYTES)
+    except (OSError, ValueError) as e:
+        raise usage_error(
+            f"cannot read {cluster_file}", observed=str(e), do="give a JSON file as --cluster-file"
+        ) from e
 
 
 def _slots(data: Any, cluster_file: str | None) -> dict[str, int]:
@@ -100,4 +106,7 @@ def _slots(data: Any, cluster_file: str | None) -> dict[str, int]:
             do='list the slots by rack, such as {"slots": {"a": 8, "b": 8, "c": 8, "client": 8}}, '
             'or the machines as "nodes"',
         )
+    if sum(slots.values()) > _MOST_SLOTS:
+        observed = f"{sum(slots.values()):,} slots exceed the limit of {_MOST_SLOTS:,}"
+        raise usage_error(f"{cluster_file} is too large", observed=observed, do="list fewer slots")
     return slots

@@ -1,1 +1,1 @@
-"""Reads and validates the YAML files that people write. The analysis imports this package too."""
+"""Reads and validates the files that people write. The analysis imports this package too."""

@@ -14,11 +14,11 @@ from typing import Any
 import yaml
 
 from harness.input_files.errors import InputError, quoted
+from harness.input_files.limits import MAX_DEPTH
 from harness.input_files.located import LocatedDict, LocatedList, Place, Unquoted, overlaid
 
 MAX_BYTES = 256 * 1024  # of the file, and characters of its keys and values once aliases are expanded
 MAX_NODES = 10_000  # keys and values, once aliases are expanded
-MAX_DEPTH = 20  # mappings and lists inside each other
 LIMITS = f"a file may have {MAX_BYTES // 1024} KiB, {MAX_NODES:,} keys and values, and {MAX_DEPTH} levels of nesting"
 
 _TAG = "tag:yaml.org,2002:"

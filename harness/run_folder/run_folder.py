@@ -21,6 +21,7 @@ import pyarrow.parquet as pq
 
 from harness.common.atomic_files import write_aside
 from harness.common.errors import RackspanError
+from harness.input_files import limits
 
 __all__ = [
     "SCHEMA_FILE",
@@ -290,8 +291,8 @@ def read_manifest(path: Path) -> dict[str, Any]:
     """The manifest of a run folder; raises RunFolderError where there is none or it is of another version."""
     file = path / str(schema_file()["layout"]["manifest"])
     try:
-        manifest: dict[str, Any] = json.loads(file.read_text(encoding="utf-8"))
-    except (OSError, json.JSONDecodeError) as e:
+        manifest: dict[str, Any] = limits.read_json(file, limits.RESULTS_BYTES)
+    except (OSError, ValueError) as e:
         raise RunFolderError(f"cannot read run {path}", observed=str(e), do="pass a run folder") from e
     # What an older version lacks or calls otherwise, the analysis supplies.
     if manifest.get("schema_version") not in (schema_file()["version"], *map(int, schema_file()["older"])):

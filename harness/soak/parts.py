@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import gzip
-import json
 import zlib
 from collections.abc import Sequence
 from itertools import pairwise
@@ -11,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from harness.common.errors import environment_error, usage_error
+from harness.input_files import limits
 from harness.soak.results import Cycle, Soak
 
 
@@ -83,8 +82,7 @@ def read(folder: Path) -> Soak:
             f"soak not found in {folder}", observed="it has no soak.json", do="pass the --out folder of a soak"
         )
     try:
-        data = file.read_bytes()
-        plain = json.loads(gzip.decompress(data) if file.suffix == ".gz" else data)
+        plain = limits.read_json(file, limits.RESULTS_BYTES)
         soak = Soak(dict(plain["origin"]), [Cycle.of(cycle) for cycle in plain["cycles"]])
         soak.text()  # reads each part of each verdict
     except (OSError, EOFError, zlib.error, ValueError, LookupError, TypeError, AttributeError) as e:

@@ -110,7 +110,7 @@ def load(path: Path) -> list[dict[str, Any]]:
 
 def require_distinct(machines: Sequence[Machine], where: str) -> None:
     """Raises RackspanError (exit code 2) if two machines have the same address."""
-    twice = sorted({m.address for m in machines if sum(other.address == m.address for other in machines) > 1})
+    twice = sorted(address for address, times in Counter(m.address for m in machines).items() if times > 1)
     if twice:
         raise usage_error(
             f"{where} is not valid", observed=f"{', '.join(twice)} is listed twice", do="name each host once"

@@ -15,6 +15,7 @@ from harness.common.atomic_files import write_aside
 from harness.common.errors import usage_error
 from harness.common.junit_report import FILE, SIGNATURE, Case, State
 from harness.common.markdown import table
+from harness.input_files import limits
 from harness.judge.kafka_tests.comparison import ClassComparison
 from harness.judge.kafka_tests.junit import FAILED, PASSED, ClassResult
 
@@ -103,10 +104,10 @@ class Table(BaseModel):
     def read(cls, file: Path) -> Table:
         """Reads an `upstream.json` of an earlier run. Raises RackspanError (usage) for any other file."""
         try:
-            return cls.model_validate_json(file.read_text(encoding="utf-8"))
+            return cls.model_validate(limits.read_json(file, limits.RESULTS_BYTES))
         except ValidationError as e:
             observed = f"{len(e.errors())} errors, the first: {e.errors()[0]['msg']}"
-        except (OSError, UnicodeDecodeError) as e:
+        except (OSError, EOFError, ValueError) as e:
             observed = str(e)
         do = "pass an upstream.json that verify-stock wrote"
         raise usage_error(f"{file} is not a verify-stock result", observed=observed, do=do)

@@ -11,6 +11,7 @@ from typing import Any
 from harness.common.atomic_files import write_aside
 from harness.common.errors import Exit, usage_error
 from harness.common.markdown import table
+from harness.input_files.limits import RESULTS_BYTES, LimitError, read_json
 from harness.soak.differential.draws import Draw
 from harness.soak.differential.limits import Limit
 from harness.soak.differential.margins import Finding, Noise, compare, noise_of
@@ -147,11 +148,13 @@ class Control:
         file = folder / "differential.json"
         what, do = f"cannot use the control in {file}", "name the --out of an earlier campaign, or leave out --control"
         try:
-            stored = json.loads(file.read_text(encoding="utf-8"))
+            stored = read_json(file, RESULTS_BYTES)
             build, control = stored["baseline"], cls(dict(map(_stored_attempt, stored.get("control", ()))))
             noise, played_with = control.noise, dict(stored.get("settings", {}))
         except OSError as e:
             raise usage_error(what, observed=str(e.strerror), do=do) from e
+        except LimitError as e:
+            raise usage_error(what, observed=str(e), do=do) from e
         except (ValueError, KeyError, TypeError, AttributeError) as e:
             raise usage_error(what, observed="it is not the result of a campaign", do=do) from e
         if not noise:

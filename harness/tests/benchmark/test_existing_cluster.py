@@ -154,7 +154,7 @@ class TestWithTlsAndSasl:
         trust = security.trust_file(secured.folder)
         shutil.copy(trust, "trust.pem")
         text = security.client_file(secured.folder, "bench").read_text()
-        Path("client.properties").write_text(text.replace(str(trust), "trust.pem") + _MORE)
+        Path("client.properties").write_text(text.replace(str(trust), "trust.pem") + _MORE, encoding="utf-8-sig")
 
     def start(self, cluster: KafkaCluster, *options: str) -> subprocess.Popen[str]:
         access = ("--bootstrap-server", cluster.plan.secure_bootstrap, "--command-config", "client.properties")

@@ -13,8 +13,9 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from harness.input_files.errors import InputError
+from harness.input_files.limits import MAX_DEPTH
 from harness.input_files.located import Place, place_of
-from harness.input_files.reader import MAX_BYTES, MAX_DEPTH, MAX_NODES, parse
+from harness.input_files.reader import MAX_BYTES, MAX_NODES, parse
 from harness.input_files.values import as_text
 
 SEEDED = settings(max_examples=100, deadline=None, database=None)

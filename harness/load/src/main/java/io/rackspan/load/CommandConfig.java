@@ -7,7 +7,8 @@ import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
 
 import java.io.IOException;
-import java.io.InputStream;
+import java.io.StringReader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,9 +45,9 @@ final class CommandConfig {
         CommandConfig config = new CommandConfig();
         Path file = options.get("command_config");
         if (file != null) {
-            try (InputStream in = Files.newInputStream(file)) {
-                config.properties.load(in);
-            }
+            // The byte order mark of UTF-8 would become part of the first name.
+            String text = Files.readString(file, StandardCharsets.ISO_8859_1).replaceFirst("^\u00ef\u00bb\u00bf", "");
+            config.properties.load(new StringReader(text));
         }
         return config;
     }
