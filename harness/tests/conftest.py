@@ -25,6 +25,7 @@ from harness.distribution.helm import install_helm, installed_helm
 from harness.load.resident import ResidentClient, resident_client
 from harness.spec.cluster_spec import ClusterSpec, parse
 from harness.tests import docker_engine as engines
+from harness.tests.support import every_verb  # noqa: F401  # A verb that loads in a test would keep its patches.
 from harness.tests.support.load_broker import LIBS
 
 settings.register_profile("shared machine", deadline=None)  # other work may delay an example

@@ -1,4 +1,4 @@
-"""Imports every verb of the command, for a process that forks for each use of it."""
+"""Imports every verb of the command, which otherwise loads each when it is used."""
 
 import typer
 
