@@ -242,7 +242,7 @@ final class AutopilotTest extends AutopilotFixture {
         "after: 10s|to: 1|'after' is missing", "15s|8d|'lease'", "site: a|site: 010|in quotes", "site: a|to: 0|'to'",
         "site: a|site: c|rack 'c'", "site: a|after: 1s|duplicate key", "orders.*|*|regular expression",
         "['orders.*']|[]|at least one", "[b, a]|[b, b]|twice", "20s}]|20s|valid YAML", "leaders|leader|unknown key",
-        "[b, a]|&x [*x]|plain values"})
+        "[b, a]|&x [*x]|no complete value"})
     void aBadPolicyGetsOneLineThatNamesTheMistake(String right, String wrong, String expected) {
         String message = assertThrows(UsageException.class,
             () -> policy((DEGRADE + LEADERS).replace(right, wrong)).check(snapshot().view())).getMessage();

@@ -16,15 +16,18 @@ import org.yaml.snakeyaml.error.YAMLException;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import java.util.stream.IntStream;
@@ -35,6 +38,8 @@ final class PolicyFile {
     /** A lease is renewed after a third, and the rest has to outlast a controller failover. */
     private static final long MIN_LEASE_SECONDS = 15;
     private static final int MAX_MINIMUM = 9_999;
+    /** The time to compile a pattern can grow with the square of its length. */
+    private static final int MAX_PATTERN_LENGTH = 10_000;
 
     private final String place;
     private final JsonNode node;
@@ -71,8 +76,10 @@ final class PolicyFile {
     private static JsonNode parse(String place, String file) throws UsageException {
         LoaderOptions options = new LoaderOptions();
         options.setAllowDuplicateKeys(false);
-        try {
-            byte[] bytes = Files.readAllBytes(Path.of(file));
+        options.setMaxAliasesForCollections(PolicyLimits.MAX_NODES);
+        try (InputStream in = Files.newInputStream(Path.of(file))) {
+            byte[] bytes = in.readNBytes(PolicyLimits.MAX_BYTES + 1);
+            PolicyLimits.check(place, bytes);
             Object document = new Yaml(new SafeConstructor(options)).load(new ByteArrayInputStream(bytes));
             return new ObjectMapper().valueToTree(document == null ? Map.of() : document);
         } catch (NoSuchFileException | InvalidPathException e) {
@@ -84,7 +91,7 @@ final class PolicyFile {
         } catch (MarkedYAMLException e) {
             throw new UsageException(place + ": line " + (e.getProblemMark().getLine() + 1) + " is not valid YAML: "
                 + e.getProblem().strip() + ".");
-        } catch (YAMLException | IllegalArgumentException | StackOverflowError e) { // An alias can contain itself.
+        } catch (YAMLException | IllegalArgumentException e) {
             throw new UsageException(place + ": it is not a YAML document of plain values in UTF-8 or UTF-16.");
         }
     }
@@ -111,8 +118,12 @@ final class PolicyFile {
     }
 
     private List<Pattern> patterns() throws UsageException {
+        List<String> texts = texts("topics");
+        if (texts.stream().anyMatch(text -> text.length() > MAX_PATTERN_LENGTH)) {
+            throw error("an entry of 'topics' exceeds the limit of 10,000 characters. Split it into several");
+        }
         try {
-            return texts("topics").stream().map(Pattern::compile).toList();
+            return texts.stream().map(Pattern::compile).toList();
         } catch (PatternSyntaxException e) {
             throw error("'" + e.getPattern() + "' is not a regular expression: " + e.getDescription()
                 + ". Write '.*' for any text");
@@ -123,14 +134,13 @@ final class PolicyFile {
         if (!node.path(key).isArray() || node.get(key).isEmpty()) {
             throw error("'" + key + "' must be a list with at least one entry, such as [a, b]");
         }
-        List<String> texts = new ArrayList<>();
+        Set<String> texts = new LinkedHashSet<>();
         for (JsonNode entry : node.get(key)) {
-            if (texts.contains(text(key, entry))) {
+            if (!texts.add(text(key, entry))) {
                 throw error("'" + key + "' lists " + entry + " twice");
             }
-            texts.add(entry.textValue());
         }
-        return texts;
+        return List.copyOf(texts);
     }
 
     private String text(String key, JsonNode value) throws UsageException {
