@@ -76,8 +76,19 @@ def build(progress: Progress) -> None:
 
 def build_custom(name: str, patches: Path, progress: Progress, on: str = "rackspan") -> Path:
     """Builds `rackspan` or `stock` with the patches of a folder under another name, and returns the archive."""
+    _check_patches(name, patches, on)
     task = ["customDist", f"-Ppatches={patches.absolute()}", f"-PbuildName={name}", f"-Pon={on}"]
     return Path(gradle(task, f"build: {name}, {on} with the patches of {patches}", progress).strip())
+
+
+def _check_patches(name: str, patches: Path, on: str) -> None:
+    """Raises RackspanError for a folder that cannot be built, in less time than Gradle takes to start."""
+    options = ["--check", f"--patches={patches.absolute()}", f"--name={name}", f"--on={on}"]
+    environment = {"PYTHONPATH": str(project_root() / "kafka-patch"), "KPATCH_BASE": ""}
+    done = run([sys.executable, "-P", "-m", "kpatch", "custom", *options], lambda _: None, environment)
+    if done.code:
+        observed = "\n".join(_cause(done.reported)).removeprefix("kpatch: ")
+        raise RackspanError(f"cannot build {name}", observed=observed, do=f"correct {patches} and build again")
 
 
 def package(progress: Progress, distribution: str = "rackspan") -> list[Path]:

@@ -16,6 +16,7 @@ from kpatch import compile as compiler
 from kpatch import junit, own_files, paths, toolchain, upstream
 from kpatch.benchmark_table import ENOUGH, Cell, Round, parse, table
 from kpatch.errors import KpatchError
+from kpatch.files import replacing
 from kpatch.turns import take_turns
 
 SOURCES = paths.KAFKA_PATCH / "src" / "jmh" / "java"
@@ -145,9 +146,8 @@ def _jmh(class_path: str, *jvm: str) -> list[str]:
 
 
 def _write(file: Path, text: str) -> None:
-    aside = file.with_suffix(".tmp")
-    aside.write_text(text)
-    aside.replace(file)
+    with replacing(file) as aside:
+        aside.write_text(text)
 
 
 def _jars(libs: Path) -> list[Path]:

@@ -12,8 +12,6 @@ from kpatch import (
     benchmark,
     changes,
     checks,
-    custom,
-    custom_build,
     debian,
     dist,
     jars,
@@ -96,6 +94,11 @@ def _build(up: upstream.Upstream, args: argparse.Namespace) -> None:
 
 
 def _custom(up: upstream.Upstream, args: argparse.Namespace) -> None:
+    from kpatch import custom, custom_build  # here, as Rackspan's own build needs no library that is not Python's own
+
+    if args.check:
+        custom_build.check(custom.customized(up, args.name, args.patches, "", args.on))
+        return
     up = custom.customized(up, args.name, args.patches, custom_build.inputs(), args.on)
     if unused := custom.unused_files(args.patches, up):
         _say(f"note: not read, because only *.patch and *.diff files are patches: {', '.join(unused)}")
@@ -103,7 +106,7 @@ def _custom(up: upstream.Upstream, args: argparse.Namespace) -> None:
 
 
 def _package(up: upstream.Upstream, args: argparse.Namespace) -> None:
-    from kpatch import sbom  # here, as a build needs no library that is not Python's own
+    from kpatch import custom_build, sbom  # here, as a build needs no library that is not Python's own
 
     if paths.BASE:
         raise KpatchError("only the main base can be packaged", f"the base is {paths.BASE}", "Omit -Pbase")
@@ -243,8 +246,9 @@ def main(argv: list[str] | None = None) -> int:
     build.add_argument("--out", type=Path, default=paths.BUILD)
     own = command("custom", _custom, "build a distribution with more patches, under another name")
     own.add_argument("--patches", type=Path, required=True, help="folder of patches and libraries")
-    own.add_argument("--on", choices=custom.KINDS, default="rackspan", help="the distribution that they change")
+    own.add_argument("--on", choices=upstream.KINDS, default="rackspan", help="the distribution that they change")
     own.add_argument("--name", required=True, help="name of the build")
+    own.add_argument("--check", action="store_true", help="only check that the patches apply")
     own.add_argument("--out", type=Path, default=paths.BUILD / "custom")
     package = command("package", _package, "write the Debian package and the bill of materials next to the archive")
     package.add_argument("--out", type=Path, default=paths.BUILD)

@@ -21,6 +21,15 @@ from kpatch.resident import Compile
 Progress = Callable[[str], None]
 _INSTALL = "Install a JDK 17: apt-get install openjdk-17-jdk-headless"
 _STRICT = ("-Xlint:all", "-Werror", "-implicit:none")
+# The warnings that Kafka's own build makes fatal. Those about its class path are not about sources.
+_JAVAC_LINTS = ("-Xlint:all,-serial,-try,-classfile,-path,-options",)
+SCALAC_LINTS = (
+    "-deprecation:false", "-unchecked", "-feature", "-language:postfixOps,implicitConversions,existentials",
+    "-Xlint:constant,delayedinit-select,doc-detached,missing-interpolator,nullary-unit,option-implicit",
+    "-Xlint:package-object-classes,poly-implicit-overload,private-shadow,stars-align,type-parameter-shadow",
+    "-Xlint:unused,strict-unsealed-patmat", "-Wconf:msg=@nowarn annotation does not suppress any warnings:s",
+)  # fmt: skip
+_WARNING = re.compile(r"^(.+?\.(?:java|scala):\d+): warning: (.*)", re.MULTILINE)
 # A compiler runs for seconds, most of which optimising its own code would take.
 BRIEF = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
 _MANY_SOURCES = 50  # From here on, scalac runs long enough to gain from the optimising compiler.
@@ -142,22 +151,31 @@ def compile_module(
     target: Path,
     path: Iterable[Path],
     others: Path | None = None,
-) -> None:
+    *,
+    lint: bool = False,
+) -> str:
     """Compiles sources of one module into `target`, and `ours` also under the strict rules. Raises KpatchError.
 
+    Returns what the compilers have printed, which with `lint` has the warnings that Kafka's own build makes fatal.
     `others` has the module's other sources. An anonymous class takes its parameter names from its parent's source.
     """
     path = [target, *path]
     java = [p for p in [*sources, *ours] if p.suffix == ".java"]
     scala = [p for p in sources if p.suffix == ".scala"]
     lookup = ["-sourcepath", str(others), "-Xprefer:source", "-implicit:none"] if others and not module.scalac else []
-    if scala:
-        # scalac reads the Java sources of a mixed module for their signatures; javac then compiles them.
-        options = ["-nobootcp", "-cp", _join(path), "-d", target, "-nowarn", *_scalac_options(module)]
-        _run(tool, module.artifact, "scalac", options, [*scala, *java])
-    _javac(tool, module.artifact, module.release, target, path, ["-nowarn", *lookup], java)
+    # scalac reads the Java sources of a mixed module for their signatures; javac then compiles them.
+    options = ["-nobootcp", "-cp", _join(path), "-d", target, *(SCALAC_LINTS if lint else ["-nowarn"])]
+    said = _run(tool, module.artifact, "scalac", [*options, *_scalac_options(module)], scala and [*scala, *java])
+    lints = _JAVAC_LINTS if lint and not module.scalac else ["-nowarn"]  # not fatal in a mixed module
+    said += _javac(tool, module.artifact, module.release, target, path, [*lints, *lookup], java)
     # Ours once more under the strict rules; upstream's own sources do not pass them.
     _javac(tool, module.artifact, module.release, target, path, _STRICT, ours)
+    return said
+
+
+def warnings(said: str) -> list[str]:
+    """The first line of each warning about a source, as `FILE:LINE: TEXT`."""
+    return [f"{place}: {text}" for place, text in _WARNING.findall(said)]
 
 
 def _javac(
@@ -168,12 +186,12 @@ def _javac(
     path: Iterable[Path],
     more: Sequence[str],
     sources: list[Path],
-) -> None:
+) -> str:
     # Each JDK adds lints. Those of JDK 17 are our rules, and a newer one must not fail a user's build.
     if sources and "-Werror" in more and not _is_17(tool.javac):
         more = [option for option in more if option != "-Werror"]
     options = ["-proc:none", "-g", "--release", release, "-encoding", "UTF-8", "-d", target, "-cp", _join(path), *more]
-    _run(tool, what, "javac", options, sources)
+    return _run(tool, what, "javac", options, sources)
 
 
 def _scalac_options(module: upstream.Module) -> list[object]:
@@ -185,16 +203,19 @@ def _join(path: Iterable[Path]) -> str:
     return os.pathsep.join(str(p) for p in path)
 
 
-def _run(tool: Tools, what: str, compiler: str, options: list[object], sources: list[Path]) -> None:
+def _run(tool: Tools, what: str, compiler: str, options: list[object], sources: list[Path]) -> str:
     if not sources:
-        return
+        return ""
     arguments = [*map(str, options), *map(str, sources)]
     if tool.resident and not _is_long(arguments):
         code, text = tool.resident(compiler, arguments)
     else:
         code, text = _in_new_process(tool, compiler, arguments)
     if code:
+        first = re.search(r"^.+: error: ", text, re.MULTILINE) if "-Werror" not in arguments else None
+        text = text[first.start() :] if first else text  # Warnings must not crowd the errors out.
         raise KpatchError(f"{what} does not compile", text.strip()[:6000], "Correct the sources in the work tree")
+    return text
 
 
 def _is_long(arguments: Sequence[str]) -> bool:

@@ -10,13 +10,15 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from kpatch import affected, custom, dist, incremental, jars, libraries, patched, paths, schemas, upstream
+from kpatch import affected, custom, dist, files, incremental, libraries, patched, paths, schemas, upstream
 from kpatch import compile as compiler
 from kpatch.errors import KpatchError
 from kpatch.git import git
+from kpatch.origins import Origins, is_resource
 from kpatch.program import SOURCE_SUFFIXES, Program, artifact_of, read_jars, write_files
 
-_STEPS = ("custom", "custom_build", "diffs", "dist", "layout", "libraries", "schemas")
+_TREE, _CLASSES = paths.BUILD / "kafka-src", paths.BUILD / "kafka-classes"
+_STEPS = ("custom", "custom_build", "diffs", "dist", "files", "hunks", "layout", "libraries", "origins", "schemas")
 
 
 def inputs() -> str:
@@ -27,6 +29,17 @@ def inputs() -> str:
     for step in _STEPS:
         found.update(Path(__file__).with_name(f"{step}.py").read_bytes())
     return found.hexdigest()
+
+
+def check(up: upstream.Upstream) -> None:
+    """Raises KpatchError for what is wrong with a patch folder and can be seen without a download or a compiler."""
+    assert up.custom
+    if not upstream.is_resolved():
+        custom.named_paths(up)
+        return
+    own = [(library, libraries.artifact(library, Path())) for library in up.custom.libraries]
+    libraries.combined(upstream.libraries(up.kind), own)
+    _patched(up, lambda _: None)
 
 
 def build(up: upstream.Upstream, out: Path, progress: compiler.Progress) -> Path:
@@ -41,10 +54,8 @@ def build(up: upstream.Upstream, out: Path, progress: compiler.Progress) -> Path
         progress(f"writing {archive.name}")
         _write(up, folder, contents)
     custom.keep_patches(up.custom.patches, folder)
-    current = out / "current.new"
-    current.unlink(missing_ok=True)
-    current.symlink_to(folder.relative_to(out))
-    current.replace(out / "current")
+    with files.replacing(out / "current") as current:
+        current.symlink_to(folder.relative_to(out))
     return archive
 
 
@@ -78,10 +89,11 @@ def _contents(up: upstream.Upstream, progress: compiler.Progress) -> dist.Conten
     assert up.custom
     own = [(library, libraries.downloaded(library)) for library in up.custom.libraries]
     shipped = libraries.combined(upstream.libraries(up.kind), own)
+    named, by_patch = _patched(up, progress)
     official = incremental.official_entries(up)
     sources, classes = _base(up, progress)
-    before = sources | {path: data for path, data in official.items() if _is_resource(path)}
-    after, by_patch = _patched(up, before, progress)
+    before = sources | {path: data for path, data in official.items() if is_resource(path)}
+    after = {path: data for path, data in (before | named).items() if data is not None}
     if up.custom.patches and before == after:
         progress("note: the patches change nothing in the archive")
     try:
@@ -95,7 +107,7 @@ def _contents(up: upstream.Upstream, progress: compiler.Progress) -> dist.Conten
         "changed_sources": [path for path in changed if path.endswith(SOURCE_SUFFIXES)],
         "changed_resources": [path for path in changed if not path.endswith(SOURCE_SUFFIXES)],
         "patches_by_module": {
-            artifact: [dist.patch_name(up.custom, f) for f, files in by_patch.items() if artifact in _modules(files)]
+            artifact: [dist.patch_name(up.custom, f) for f, names in by_patch.items() if artifact in _modules(names)]
             for artifact in sorted(_modules(changed))
         },
         "libraries": [_described(library) for library in up.custom.libraries],
@@ -114,13 +126,18 @@ def _compiled(
     """The entries of all jars, after their sources and resources have changed from `before` to `after`."""
     changed = _differing(before, after)
     resources = {path for path in changed if not path.endswith(SOURCE_SUFFIXES)}
-    if reserved := sorted(path for path in resources if not _is_resource(path)):
+    if reserved := sorted(path for path in resources if not is_resource(path)):
         raise KpatchError("a file of the build would be replaced", ", ".join(reserved), "Remove it from the patch")
     program = Program({path: text for path, text in after.items() if path.endswith(SOURCE_SUFFIXES)}, entries, before)
     program.update({path: after.get(path) for path in resources})
     users = _users_of_libraries(program, upstream.libraries(up.kind), shipped, progress)
-    with incremental.workshop(up, shipped) as shop:
+    with incremental.workshop(up, shipped, lint=True) as shop:
         incremental.update(program, (changed - resources) | users, shop, progress)
+    # The user cannot correct the warnings of Rackspan's own changes.
+    rackspans = compiler.touched(_TREE) - changed if up.kind == "rackspan" and shop.warnings else set()
+    for warning in shop.warnings:
+        if warning.partition(":")[0] not in rackspans:
+            progress(f"note: Kafka's own build would fail on this warning: {warning}")
     _require_unique(program.entries, entries)
     return program.entries
 
@@ -129,22 +146,22 @@ def _base(up: upstream.Upstream, progress: compiler.Progress) -> tuple[dict[str,
     """The sources that the patches apply to, and their classes where these are not the official ones."""
     if up.kind == "stock":
         return patched.official_sources(up), {}
-    tree, out = paths.BUILD / "kafka-src", paths.BUILD / "kafka-classes"
-    patched.compile_all(replace(up, custom=None), tree, out, progress)
-    return patched.sources(up, tree), patched.classes(up, tree, out)
+    patched.compile_all(replace(up, custom=None), _TREE, _CLASSES, progress)
+    return patched.sources(up, _TREE), patched.classes(up, _TREE, _CLASSES)
 
 
 def _patched(
-    up: upstream.Upstream, files: Mapping[str, bytes], progress: compiler.Progress
-) -> tuple[dict[str, bytes], dict[Path, set[str]]]:
+    up: upstream.Upstream, progress: compiler.Progress
+) -> tuple[dict[str, bytes | None], dict[Path, set[str]]]:
+    """The new content of the files that the patches change, or None for deleted ones, and the files of each patch."""
+    origins = Origins(up, custom.named_paths(up))
     with tempfile.TemporaryDirectory(prefix="kpatch-") as scratch:
         tree = Path(scratch)
         git(tree, "init", "-q")
-        write_files(files, tree)
-        by_patch = custom.apply(tree, up, progress)
+        write_files(origins.files, tree)
+        by_patch = custom.apply(tree, up, progress, origins.cause)
         named = {path for names in by_patch.values() for path in names}
-        result = {path: data for path, data in files.items() if path not in named}
-        return result | {path: (tree / path).read_bytes() for path in named if (tree / path).is_file()}, by_patch
+        return {path: (tree / path).read_bytes() if (tree / path).is_file() else None for path in named}, by_patch
 
 
 def _users_of_libraries(
@@ -179,10 +196,6 @@ def _require_unique(entries: Mapping[str, bytes], base: Mapping[str, bytes]) -> 
 def _described(library: upstream.Library) -> dict[str, str]:
     values = (library.coordinates, library.sha256, library.replaces, library.licence, library.copyright)
     return dict(zip(libraries.KEYS, values, strict=False))
-
-
-def _is_resource(path: str) -> bool:
-    return not path.endswith((".class", f"/{jars.VERSION}", f"/{jars.MANIFEST}"))
 
 
 def _differing(old: Mapping[str, bytes], new: Mapping[str, bytes]) -> set[str]:

@@ -25,6 +25,7 @@ from pathlib import Path
 
 from kpatch import dist, paths, upstream
 from kpatch.errors import KpatchError
+from kpatch.files import replacing
 
 PACKAGE = "rackspan-kafka"
 SOURCES = paths.KAFKA_PATCH / "debian"
@@ -89,8 +90,8 @@ def build(up: upstream.Upstream, folder: Path, bill: Path, out: Path) -> Path:
     made = release(up)
     target = out / name(up)
     # Beside the folder of distributions, which others read meanwhile, and on the same disk.
-    with tempfile.TemporaryDirectory(prefix="kpatch-debian-", dir=out.parent) as work:
-        root, aside = Path(work) / "root", Path(work) / target.name
+    with tempfile.TemporaryDirectory(prefix="kpatch-debian-", dir=out.parent) as work, replacing(target) as aside:
+        root = Path(work) / "root"
         _files(up, folder, bill, root)
         _control(up, made, root)
         _same(root, int(made.time.timestamp()))
@@ -100,7 +101,6 @@ def build(up: upstream.Upstream, folder: Path, bill: Path, out: Path) -> Path:
         done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
         if done.returncode != 0:
             raise KpatchError("dpkg-deb failed", done.stderr.strip()[-2000:], "Fix the reported error")
-        aside.replace(target)
     dist.checksums(target)
     return target
 

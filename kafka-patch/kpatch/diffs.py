@@ -2,20 +2,30 @@
 
 from __future__ import annotations
 
-import codecs
 import os
 import re
-from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass
+from itertools import takewhile
+from pathlib import Path
 
+from unidiff import patch as unidiff
+from unidiff.errors import UnidiffParseError
+
+from kpatch import files
 from kpatch.errors import KpatchError
 
-_HUNK = re.compile(rb"@@ -(\d+)(?:,(\d+))? \+\d+(?:,(\d+))? @@")
-_GIT_HEADER = re.compile(rb"(old mode|new mode|deleted file|new file|copy|rename|similarity|dissimilarity|index) ")
-_NO_FILE = re.compile(rb"/dev/null(\t.*)?|[^\t]*\t(1970-01-01|1969-12-31) .*")
-_UNREADABLE = re.compile(rb"Only in \S+: \S+$|Binary files \S+ and \S+ differ$|diff --(cc|combined) |\*{15}$")
-_COMMIT = re.compile(rb"(From|commit) [0-9a-f]{7,}\b|Subject: |---$")
-_COVER_LETTER = re.compile(rb"(?m)^Subject: \[[^]]*\b0+/\d+\]")
+_LIMIT_KIB, _LIMIT_LINES = 16 * 1024, 500_000
+# Text between the hunks that stands for a change, and that unidiff would take for a comment.
+_UNREADABLE = re.compile(
+    r"Only in \S+: \S+$|Binary files \S+ and \S+ differ$|diff --(cc|combined) |\*{15}$|@@+ -\d"
+    r"|Content-Transfer-Encoding: (quoted-printable|base64)$"
+)
+_COMMIT = re.compile(r"(From|commit) [0-9a-f]{7,}\b|Subject: |---$")
+_COVER_LETTER = re.compile(r"(?m)^Subject: \[[^]\n]*\b0+/\d+\]")
+_INTERDIFF = re.compile(r"(?m)^Interdiff.*:\ndiff --git ")
+_GIT_HEADER = re.compile(r"(\w+ mode|\w+ file mode|(?:copy|rename) (?:from|to)|(?:dis)?similarity|index) (.*)")
+_BINARY = re.compile(r"GIT binary patch\n(?:(?:literal|delta) (?:.+\n)+\n?)+|Binary files .*\n")
+_EMPTY_BLOB = "e69de29"
 _REMAKE = "Make the patch again with git format-patch, git diff --binary or diff -ruN"
 
 
@@ -27,17 +37,21 @@ class Hunk:
     header: bytes
     lines: tuple[bytes, ...]
 
+    def side(self, sign: bytes) -> list[bytes]:
+        """The lines before the change for `-`, and those after it for `+`."""
+        return [line[1:] for line in self.lines if line[:1] in (b" ", sign)]
 
-@dataclass
+
+@dataclass(frozen=True)
 class FileChange:
     """The change of one file. Its names have no prefix such as `a/`, and are None where the file does not exist."""
 
-    old: str | None = None
-    new: str | None = None
+    old: str | None
+    new: str | None
+    commit: int  # equal for the changes that no message separates
+    hunks: tuple[Hunk, ...] = ()
     is_copy: bool = False
     old_blob: str = ""
-    hunks: list[Hunk] = field(default_factory=list)
-    commit: int = 0  # equal for the changes that no message separates
     binary: bytes = b""  # the line `index` and the data of git's binary format
 
     @property
@@ -46,113 +60,100 @@ class FileChange:
         return self.new or self.old or ""
 
 
-def parse(patch: bytes) -> list[FileChange]:
+def read(file: Path) -> str:
+    """The text of a patch file, with the line ends that it had before Windows changed them. Raises KpatchError."""
+    text = files.read_text(file, _LIMIT_KIB)
+    if text.count("\n") > _LIMIT_LINES:
+        raise KpatchError(f"{file} is too large", f"the limit is {_LIMIT_LINES:,} lines", "Split it")
+    if re.search(r"(?m)^(?:diff --git |\+\+\+ ).*\r$", text):
+        text = text.replace("\r\n", "\n")
+    return text.removesuffix("\n") + "\n"
+
+
+def is_cover_letter(text: str) -> bool:
+    """True for the mail that git writes in front of a series. Its only diff is that against an earlier version."""
+    has_diff = ("\n@@ " in text or "\ndiff --git " in text) and not _INTERDIFF.search(text)
+    return bool(_COVER_LETTER.search(text)) and text.count("\nSubject: [") <= 1 and not has_diff
+
+
+def parse(text: str) -> list[FileChange]:
     """The changes of a patch in order, without its commit messages. Raises KpatchError."""
-    if patch.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):  # as PowerShell redirects
-        patch = patch.decode("utf-16", "replace").encode()
-    patch = patch.removeprefix(codecs.BOM_UTF8)
-    if re.search(rb"(?m)^(?:diff --git |\+\+\+ ).*\r$", patch):
-        patch = patch.replace(b"\r\n", b"\n")
-    lines = patch.removesuffix(b"\n").split(b"\n")[::-1]
-    changes = list(_changes(lines))
-    if not changes:
+    if _INTERDIFF.search(text):
+        raise KpatchError("it has an interdiff", "that is no change of the series", "Remove the cover letter from it")
+    lines = text.split("\n")
+    try:
+        parsed = unidiff.PatchSet(f"{line}\n" for line in lines[:-1])
+    except UnidiffParseError as e:
+        raise KpatchError("it is damaged", str(e).strip()[:200], _REMAKE) from None
+    if not parsed:
+        _check_comments(lines)
         raise KpatchError("it is not a patch", "no file is changed in the unified format", _REMAKE)
+    starts = [(file.diff_line_no or 1) - 1 for file in parsed]
+    changes, commit = [], _check_comments(lines[: starts[0]])
+    for file, start, end in zip(parsed, starts, [*starts[1:], len(lines)], strict=True):
+        hunks, at = [], start
+        for hunk in file:
+            found, at = _hunk(hunk, lines, file.path)
+            hunks.append(found)
+        changes.append(_change(file, lines[start:end], commit, tuple(hunks)))
+        commit += _check_comments(lines[at:end] if hunks else [x for x in lines[at:end] if not x.startswith("Binary")])
     return changes
 
 
-def is_cover_letter(patch: bytes) -> bool:
-    """True for the mail that git writes in front of a series."""
-    return bool(_COVER_LETTER.search(patch)) and b"\n@@ " not in patch and b"\ndiff --git " not in patch
+def _check_comments(lines: list[str]) -> int:
+    """1 if the lines have a commit message, else 0. Raises KpatchError if they have a change."""
+    if line := next(filter(_UNREADABLE.match, lines), None):
+        raise KpatchError("a part of it cannot be applied", repr(line[:200]), _REMAKE)
+    return int(any(map(_COMMIT.match, lines)))
 
 
-def _changes(lines: list[bytes]) -> Iterator[FileChange]:
-    """`lines` is reversed, and is consumed from its end."""
-    commit = 0
-    while lines:
-        if lines[-1].startswith(b"diff --git "):
-            change = _git_header(lines)
-        elif _has_names(lines):
-            change = FileChange(_name(lines.pop()[4:]), _name(lines.pop()[4:]))
-            if change.old and change.new:  # diff -u File.java.orig File.java
-                change.old = change.new = min(change.new, change.old, key=len)
-        else:
-            if _UNREADABLE.match(line := lines.pop()) or _HUNK.match(line):
-                raise KpatchError("a part of it cannot be applied", _shown(line), _REMAKE)
-            commit += bool(_COMMIT.match(line))
-            continue
-        while lines and _HUNK.match(lines[-1]):
-            change.hunks.append(_hunk(lines, change))
-        change.commit = commit
-        yield change
-
-
-def _has_names(lines: list[bytes]) -> bool:
-    return len(lines) > 2 and all(map(bytes.startswith, lines[:-4:-1], (b"--- ", b"+++ ", b"@@ ")))
-
-
-def _git_header(lines: list[bytes]) -> FileChange:
-    both = lines.pop().removeprefix(b"diff --git ")
-    name = _name(both[len(both) // 2 + 1 :], both[: len(both) // 2])
-    change, index, is_moved = FileChange(name, name), b"", False
-    while lines and _GIT_HEADER.match(lines[-1]):
-        kind, detail, rest = (*(line := lines.pop()).split(b" ", 2), b"")[:3]
-        if line.endswith((b" 120000", b" 160000")) and kind not in (b"rename", b"copy"):
-            raise KpatchError("a jar cannot hold it", f"{name} is a symbolic link or a submodule", "Add a file instead")
-        if kind in (b"rename", b"copy"):
-            setattr(change, "old" if detail == b"from" else "new", _unquoted(rest))
-            change.is_copy, is_moved = kind == b"copy", True
-        elif kind == b"index":
-            change.old_blob, index = detail.partition(b"..")[0].decode(errors="replace"), line
-        elif detail == b"file":
-            setattr(change, "old" if kind == b"new" else "new", None)
-    if _has_names(lines):
-        old, new = lines.pop()[4:], lines.pop()[4:]
-        if not is_moved:
-            change.old, change.new = (None if _NO_FILE.fullmatch(side) else name for side in (old, new))
-            if not both[: len(both) // 2].endswith(both[len(both) // 2 + 1 :].partition(b"/")[2]):
-                change.old, change.new = _name(old), _name(new)  # git diff --no-index of two folders
-    elif lines and lines[-1] == b"GIT binary patch":
-        data = [index, lines.pop()]
-        while lines and lines[-1].startswith((b"literal ", b"delta ")):
-            while lines and lines[-1]:
-                data.append(lines.pop())
-            data.append(lines.pop() if lines else b"")
-        change.binary = b"".join(line + b"\n" for line in data)
-    elif lines and lines[-1].startswith(b"Binary files "):
-        change.binary = index + b"\n" + lines.pop() + b"\n"
-    return change
-
-
-def _name(text: bytes, other: bytes = b"") -> str | None:
-    """A name without the prefix of its side. `other` is the other side, which is equal in a diff without prefixes."""
-    if _NO_FILE.fullmatch(text):
-        return None
-    name = _unquoted(text.partition(b"\t")[0])
-    return name if text == other else re.sub(r"^[abciwo12]/", "", name)
-
-
-def _unquoted(text: bytes) -> str:
-    if text.startswith(b'"'):
-        text = text.strip(b'"').decode("unicode_escape", "replace").encode("latin-1", "replace")
-    return os.fsdecode(text)
-
-
-def _hunk(lines: list[bytes], change: FileChange) -> Hunk:
-    header = lines.pop()
-    numbers = _HUNK.match(header)
-    assert numbers
-    old, new = (int(count or 1) for count in numbers.groups()[1:])
-    body = []
-    while lines and (old > 0 or new > 0 or lines[-1].startswith(b"\\")) and lines[-1][:1] in b" +-\\":
-        line = lines.pop() or b" "  # Editors and mail programs strip the space of an empty line.
-        old, new = old - (line[:1] in b" -"), new - (line[:1] in b" +")
-        body.append(line)
-    goes_on = bool(lines) and lines[-1][:1] in (b"+", b"-", b" ") and lines[-1].rstrip() not in (b"--", b"")
-    if old or new or (goes_on and not _has_names(lines)):
-        observed = f"the hunk {_shown(numbers[0])} of {change.name} has another number of lines than its header says"
+def _hunk(hunk: unidiff.Hunk, lines: list[str], name: str) -> tuple[Hunk, int]:
+    """A hunk, and the index of the line after it. Raises KpatchError if more of its lines follow there."""
+    numbers = [line.diff_line_no for line in hunk if line.diff_line_no]
+    end = numbers[-1] + lines[numbers[-1]].startswith("\\") if numbers else 0
+    after, second = [*lines[end : end + 2], ""][:2]
+    if not numbers or (after[:1] in tuple("+- ") and after.rstrip() not in ("--", "") and second[:4] != "+++ "):
+        observed = f"the hunk at line {hunk.source_start} of {name} has more lines than its header says"
         raise KpatchError("it is damaged", observed, _REMAKE)
-    return Hunk(int(numbers[1]), numbers[0], tuple(body))
+    # Editors and mail programs strip the space of an empty line.
+    header, *body = (files.as_bytes(x if x.strip("\r") else f" {x}") for x in lines[numbers[0] - 2 : end])
+    return Hunk(hunk.source_start, header, tuple(body)), end
 
 
-def _shown(line: bytes) -> str:
-    return repr(line.decode(errors="replace")[:200])
+def _change(file: unidiff.PatchedFile, lines: list[str], commit: int, hunks: tuple[Hunk, ...]) -> FileChange:
+    """`lines` are those of the file. unidiff does not read git's copies, blob ids and binary data."""
+    old, new = _name(file.source_file, file.source_timestamp), _name(file.target_file, file.target_timestamp)
+    if file.is_symlink or file.is_submodule:
+        raise KpatchError(
+            "a jar cannot hold it", f"{file.path} is a symbolic link or a submodule", "Add a file instead"
+        )
+    if not lines[0].startswith("diff --git "):
+        if not hunks:
+            raise KpatchError("a part of it cannot be applied", repr(lines[0][:200]), _REMAKE)
+        shorter = min(new, old, key=len) if old and new else None  # diff -u File.java.orig File.java
+        return FileChange(shorter or old, shorter or new, commit, hunks)
+    found = list(takewhile(bool, map(_GIT_HEADER.match, lines[1:])))
+    header = {match[1]: match[2] for match in found if match}
+    if how := next((how for how in ("copy", "rename") if {f"{how} from", f"{how} to"} <= header.keys()), None):
+        old, new = _unquoted(header[f"{how} from"]), _unquoted(header[f"{how} to"])
+    index = header.get("index", "")
+    binary = _BINARY.match("\n".join([*lines[len(found) + 1 :], ""])) if file.is_binary_file else None
+    is_empty = not (old and new) and (not index or _EMPTY_BLOB in index)
+    if not (hunks or binary or is_empty or (header and not index)):
+        raise KpatchError("it is damaged", f"the change of {new or old} has no hunk", _REMAKE)
+    data = files.as_bytes(f"index {index}\n{binary[0]}") if binary else b""
+    return FileChange(old, new, commit, hunks, how == "copy", index.partition("..")[0], data)
+
+
+def _name(text: str, time: str | None) -> str | None:
+    """A name without the prefix of its side. `diff -N` gives a missing file the time 0."""
+    if text == "/dev/null" or (time or "").startswith(("1970-01-01 ", "1969-12-31 ")):
+        return None
+    return re.sub(r"^[abciwo12]/", "", _unquoted(text))
+
+
+def _unquoted(text: str) -> str:
+    name = files.as_bytes(text)
+    if name.startswith(b'"'):
+        name = name.strip(b'"').decode("unicode_escape", "replace").encode("latin-1", "replace")
+    return os.fsdecode(name)

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from kpatch import jars, licences, own_files, paths, scripts, series, upstream
+from kpatch.files import replacing
 from kpatch.program import Changes
 
 TEMPLATES = paths.KAFKA_PATCH / "dist"
@@ -78,8 +79,7 @@ def _write_scripts(kind: str, new: Path) -> None:
     for folder in ("bin", "config", "docker"):
         shutil.copytree(TEMPLATES / folder, new / folder)
     if kind == "stock":
-        for script in (VERSION_SCRIPT, "kafka-stock-check.sh"):
-            (new / "bin" / script).unlink()
+        (new / "bin" / VERSION_SCRIPT).unlink()
     for script, text in scripts.generate(TEMPLATES / "scripts.toml", kind == "rackspan").items():
         (new / "bin" / script).write_text(text)
 
@@ -127,12 +127,8 @@ def patch_name(custom: upstream.Custom, file: Path) -> str:
 def archive(folder: Path) -> Path:
     """`<folder>.tgz`, the same bytes for the same content: sorted, no times, no owners."""
     target = folder.with_name(folder.name + ".tgz")
-    aside = target.with_name(target.name + ".new")
-    try:
+    with replacing(target) as aside:
         _pack(folder, aside)
-        aside.replace(target)
-    finally:
-        aside.unlink(missing_ok=True)
     checksums(target)
     return target
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import shutil
 import tempfile
 import time
@@ -24,10 +23,16 @@ _ROUNDS = 4
 
 
 class Workshop:
-    """Compiles sources of a program against its present classes, in a scratch folder and one JVM."""
+    """Compiles sources of a program against its present classes, in a scratch folder and one JVM.
 
-    def __init__(self, up: upstream.Upstream, libraries: Sequence[Path], folder: Path, stack: ExitStack) -> None:
-        self.up, self._libraries, self._folder, self._stack = up, libraries, folder, stack
+    With `lint`, `warnings` gets those that Kafka's own build makes fatal. Each begins with the path of its source.
+    """
+
+    def __init__(
+        self, up: upstream.Upstream, libraries: Sequence[Path], folder: Path, stack: ExitStack, lint: bool
+    ) -> None:
+        self.up, self._libraries, self._folder, self._stack, self._lint = up, libraries, folder, stack, lint
+        self.warnings: list[str] = []
         self._jars: dict[frozenset[tuple[str, bytes]], Path] = {}
 
     @cached_property
@@ -44,14 +49,17 @@ class Workshop:
         for folder in (tree, target):
             shutil.rmtree(folder, ignore_errors=True)
             folder.mkdir()
-        write_files({path: _relocated(program.sources[path], module) for path in sources}, tree)
+        write_files({path: module.relocated(program.sources[path]) for path in sources}, tree)
         path = [*self._class_path(program, module, set(program.classes_of(sources))), *self._libraries]
+        files = [tree / name for name in sorted(sources)]
         try:
-            compiler.compile_module(self.tools, module, [tree / name for name in sorted(sources)], [], target, path)
+            said = compiler.compile_module(self.tools, module, files, [], target, path, lint=self._lint)
         except KpatchError as e:
             raise KpatchError(
                 e.what, "\n" + e.observed.replace(f"{tree}/", ""), "\nCorrect the patches, or patch these sources too"
             ) from None
+        self.warnings = [warning for warning in self.warnings if warning.partition(":")[0] not in sources]
+        self.warnings += compiler.warnings(said.replace(f"{tree}/", ""))
         return {f"{module.artifact}/{name}": file.read_bytes() for name, file in jars.class_files(target).items()}
 
     def _class_path(self, program: Program, first: upstream.Module, without: set[str]) -> Iterator[Path]:
@@ -70,11 +78,11 @@ class Workshop:
 
 
 @contextmanager
-def workshop(up: upstream.Upstream, libraries: Sequence[upstream.Artifact]) -> Iterator[Workshop]:
+def workshop(up: upstream.Upstream, libraries: Sequence[upstream.Artifact], lint: bool = False) -> Iterator[Workshop]:
     """A workshop with the third-party jars among `libraries`."""
     modules = {module.artifact for module in up.modules}
     with tempfile.TemporaryDirectory(prefix="kpatch-") as folder, ExitStack() as stack:
-        yield Workshop(up, [a.file for a in libraries if a.name not in modules], Path(folder), stack)
+        yield Workshop(up, [a.file for a in libraries if a.name not in modules], Path(folder), stack, lint)
 
 
 def official_entries(up: upstream.Upstream) -> dict[str, bytes]:
@@ -145,12 +153,6 @@ def _install(program: Program, sources: set[str], classes: Mapping[str, bytes]) 
             )
     program.update(dict.fromkeys(old) | dict(classes), sources)
     return affected.by_classes(program, old, classes)
-
-
-def _relocated(source: bytes, module: upstream.Module) -> bytes:
-    for package in module.shaded:
-        source = re.sub(rb"(?<![\w.])(?=" + re.escape(package.encode()) + rb"\b)", b"org.apache.kafka.shaded.", source)
-    return source
 
 
 def _listed(sources: set[str], most: int = 4) -> str:

@@ -7,6 +7,8 @@ import zipfile
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 
+from kpatch.files import replacing
+
 # The earliest time that a zip entry can hold: entries carry no time of the build.
 _TIME = (1980, 1, 1, 0, 0, 0)
 MANIFEST = "META-INF/MANIFEST.MF"
@@ -71,12 +73,10 @@ def _order(names: Iterable[str]) -> list[str]:
 
 def _write(target: Path, entries: Iterable[tuple[str, bytes]]) -> None:
     target.parent.mkdir(parents=True, exist_ok=True)
-    aside = target.with_name(target.name + ".new")
-    with zipfile.ZipFile(aside, "w", zipfile.ZIP_DEFLATED, compresslevel=6) as jar:
+    with replacing(target) as aside, zipfile.ZipFile(aside, "w", zipfile.ZIP_DEFLATED, compresslevel=6) as jar:
         for name, data in entries:
             info = zipfile.ZipInfo(name, _TIME)
             info.compress_type = zipfile.ZIP_DEFLATED
             info.external_attr = 0o644 << 16
             info.create_system = 3
             jar.writestr(info, data)
-    aside.replace(target)

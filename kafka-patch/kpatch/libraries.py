@@ -12,12 +12,13 @@ from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
-from kpatch import licences
+from kpatch import files, licences
 from kpatch.errors import KpatchError
 from kpatch.upstream import Artifact, Library
 
 FILE = "libraries.toml"
 KEYS = ("coordinates", "sha256", "replaces", "license", "copyright", "license_file")
+_LIMIT_KIB, _LICENCE_LIMIT_KIB, _DEPTH = 64, 1024, 100
 _COORDINATES = re.compile(r"\w[\w.-]*(:\w[\w.-]*){2,3}", re.ASCII)
 _MOVING = re.compile(r"latest\..*|.*-SNAPSHOT|LATEST|RELEASE")
 _EXAMPLE = 'Write a table [[library]] with coordinates = "GROUP:NAME:VERSION" and sha256 = "..." for each jar'
@@ -28,9 +29,17 @@ def read(folder: Path) -> tuple[Library, ...]:
     file = folder / FILE
     if not file.exists():
         return ()
+    text = files.read_text(file, _LIMIT_KIB)
+    too_deep = KpatchError(
+        f"{file} is nested too deeply", f"the limit is {_DEPTH} dots or brackets in a line", _EXAMPLE
+    )
+    if any(sum(map(line.count, ".[{")) > _DEPTH for line in text.split("\n")):
+        raise too_deep  # The time and the memory of tomllib grow with the square of a key's parts.
     try:
-        raw = tomllib.loads(file.read_text("utf-8-sig"))
-    except (OSError, ValueError) as e:
+        raw = tomllib.loads(files.as_bytes(text).decode())
+    except RecursionError:
+        raise too_deep from None
+    except ValueError as e:
         raise KpatchError(f"cannot read {file}", str(e), _EXAMPLE) from None
     rows = raw.pop("library", [])
     if raw or not isinstance(rows, list) or not all(isinstance(row, dict) for row in rows):
@@ -54,9 +63,11 @@ def _library(row: dict[str, object], folder: Path) -> Library:
     if not re.fullmatch(r"[\w.+-]*", licence, re.ASCII) or ((notice or file) and not licence):
         raise KpatchError(what, f"license is {licence!r}", "Give one SPDX identifier, or one word with license_file")
     try:
-        text = (folder / file).read_text("utf-8-sig", "replace") if file else ""
-    except OSError as e:
-        raise KpatchError(what, f"license_file cannot be read: {e}", "Name a file in the patch folder") from None
+        text = files.read_text(folder / file, _LICENCE_LIMIT_KIB) if file else ""
+    except KpatchError as e:
+        observed = f"license_file cannot be read: {e.observed}"
+        raise KpatchError(what, observed, "Name a text file in the patch folder") from None
+    text = files.as_bytes(text).decode(errors="replace").replace("\r\n", "\n")
     return Library(coordinates, sha256.lower(), replaces, licence, notice, file, text)
 
 

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from kpatch import paths
 from kpatch.errors import KpatchError
+from kpatch.files import replacing
 
 _COMPILED = re.compile(r".*\.class|made-of|META-INF/(BenchmarkList|CompilerHints)|.*/jmh_generated/.*")
 _BROKER_LOG = re.compile(r"logs/[^/]+\.(log|out)[-.\d]*")
@@ -40,22 +41,11 @@ def replace_distribution(new: Path, target: Path) -> None:
         old = target.replace(tempfile.mkdtemp(prefix="kept-", dir=target.parent))
     new.rename(target)
     if old:
-        _remove_unchanged(old, _written(old, listing, digests))
+        _remove_unchanged(old, json.loads(listing.read_bytes()) if listing.is_file() else {})
         if old.exists():
             print(f"kept in {old}: files that were added to {target.name} or edited", file=sys.stderr)
-    listing.write_text(json.dumps(digests))
-
-
-def _written(old: Path, listing: Path, newer: dict[str, str]) -> dict[str, str]:
-    """The digests that a distribution was built with. Earlier releases listed only those of the jars."""
-    facts = old / "rackspan.json"
-    try:
-        if listing.is_file():
-            return dict(json.loads(listing.read_bytes()))
-        jars = {f"libs/{name}": digest for name, digest in json.loads(facts.read_bytes())["jars"].items()}
-    except (OSError, ValueError, KeyError):
-        return newer
-    return newer | jars | {facts.name: _sha256(facts)}
+    with replacing(listing) as aside:
+        aside.write_text(json.dumps(digests))
 
 
 def _remove_unchanged(folder: Path, written: dict[str, str]) -> None:

@@ -24,6 +24,7 @@ from packageurl import PackageURL
 
 from kpatch import dist, libraries, paths, series, upstream
 from kpatch.errors import KpatchError
+from kpatch.files import replacing
 
 VERSION = SchemaVersion.V1_6
 JAR = "rackspan:jar"  # the property that names the file in libs/
@@ -54,9 +55,8 @@ def write(up: upstream.Upstream, folder: Path, time: datetime) -> Path:
     bom.register_dependency(bom.metadata.component, bom.components)
     # The number of this content: of the text with another number in its place.
     bom.serial_number = uuid.uuid5(uuid.NAMESPACE_OID, hashlib.sha256(_text(bom).encode()).hexdigest())
-    aside = target.with_name(target.name + ".new")
-    aside.write_text(_text(bom) + "\n")
-    aside.replace(target)
+    with replacing(target) as aside:
+        aside.write_text(_text(bom) + "\n")
     dist.checksums(target)
     return target
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import tomllib
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -10,6 +11,8 @@ from typing import Any
 
 from kpatch import paths
 from kpatch.errors import KpatchError
+
+KINDS = ("rackspan", "stock")
 
 
 @dataclass(frozen=True)
@@ -39,6 +42,13 @@ class Module:
     def own(self) -> Path:
         """Folder of our own classes that are packed into this artifact (may be absent)."""
         return paths.OWN / self.artifact / "java"
+
+    def relocated(self, source: bytes) -> bytes:
+        """A source with the names that the shaded packages have in the jar."""
+        for package in self.shaded:
+            start = rb"(?<![\w.])(?=" + re.escape(package.encode()) + rb"\b)"
+            source = re.sub(start, b"org.apache.kafka.shaded.", source)
+        return source
 
 
 @dataclass(frozen=True)
@@ -164,6 +174,15 @@ def artifacts(role: str, file: Path = paths.ARTIFACTS) -> list[Artifact]:
                 )
             )
     return found
+
+
+def is_resolved() -> bool:
+    """Whether the verified artifacts are those of the lock file, and are still there."""
+    if not paths.ARTIFACTS.is_file():
+        return False
+    rows = json.loads(paths.ARTIFACTS.read_text())
+    locked = re.findall(r"(?m)^[0-9a-f]{64}\b", (paths.PROJECT / "gradle" / "artifacts.lock").read_text())
+    return locked == [row["sha256"] for row in rows] and all(Path(row["file"]).is_file() for row in rows)
 
 
 def shipped(role: str = "runtime") -> list[Artifact]:

@@ -13,7 +13,7 @@ from harness.distribution.locate import find
 OFFICIAL = tomllib.loads((project_root() / "kafka-patch" / "official-archive.toml").read_text())
 OWN = {
     "bin": {
-        "rackspan": {"kafka-metadata-rescue.sh", "kafka-racks.sh", "kafka-stock-check.sh", "rackspan-kafka.sh"},
+        "rackspan": {"kafka-metadata-rescue.sh", "kafka-racks.sh", "rackspan-kafka.sh"},
         "stock": set(),
     },
     "config": {

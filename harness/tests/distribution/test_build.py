@@ -38,6 +38,7 @@ def test_a_custom_build_shows_its_notes_and_only_its_own_error(tmp_path: Path, m
     program = tmp_path / "gradle"
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setattr(build, "project_root", lambda: tmp_path)
+    monkeypatch.setattr(build, "_check_patches", lambda *_: None)
     notes: list[str] = []
     monkeypatch.setattr(Progress, "note", lambda _, text: notes.append(text))
     program.write_text('#!/bin/sh\nfor last; do :; done\necho "note: not applied" >&2\necho "$last"\n')
@@ -48,6 +49,14 @@ def test_a_custom_build_shows_its_notes_and_only_its_own_error(tmp_path: Path, m
     with pytest.raises(RackspanError) as e:
         build.build_custom("acme", tmp_path, Progress())
     assert e.value.observed == "kpatch: bad\nA.java:1"
+
+
+def test_a_bad_patch_folder_is_rejected_before_gradle_starts(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(build, "gradle", lambda *_: pytest.fail("Gradle was started"))
+    (tmp_path / "a.patch").write_text("<html>404</html>")
+    with pytest.raises(RackspanError, match="cannot build acme") as e:
+        build.build_custom("acme", tmp_path, Progress())
+    assert e.value.observed.startswith("a.patch does not apply: it is not a patch")
 
 
 @needs_gradle

@@ -34,7 +34,6 @@ HELP = {
     "kafka-metadata-rescue": 0,
     "kafka-racks": 0,
     "kafka-run-class": 0,  # goes to java
-    "kafka-stock-check": 2,
     "kafka-storage": 0,
     "rackspan-kafka": 2,
     "trogdor": 0,

@@ -95,19 +95,6 @@ def test_settings_unknown_to_stock_are_listed_and_removed(cluster: KafkaCluster)
     tool(cluster, "kafka-features", "upgrade", "--feature", "rackspan.version=3")
 
 
-@pytest.mark.variant
-def test_the_former_stock_check_lists_and_removes_the_settings(cluster: KafkaCluster) -> None:
-    check = ("kafka-stock-check", "--bootstrap-server", cluster.bootstrap)
-    tool(cluster, "kafka-configs", "--alter", "--topic", "t", "--add-config", "acks.all.scope=isr")
-    found = script(*check)
-    assert found.returncode == 1 and "topics t acks.all.scope=isr" in found.stdout.splitlines(), found
-    assert all(line.startswith(("topics ", "brokers ", "feature ")) for line in found.stdout.splitlines()), found
-    removed = script(*check, "--remove")
-    assert (removed.returncode, removed.stdout) == (0, "nothing is set that stock Kafka does not know\n"), removed
-    assert script(*check, "--level", "1").returncode == Exit.USAGE
-    tool(cluster, "kafka-features", "upgrade", "--feature", "rackspan.version=3")
-
-
 def test_a_server_is_formatted_started_and_stopped(tmp_path: Path) -> None:
     home = find("rackspan").home
     config = tmp_path / "server.properties"

@@ -170,8 +170,12 @@ def test_git_can_rename_delete_and_add_files(build, tree):
     ("text", "error"),
     [
         ("<html>404</html>", "it is not a patch"),
-        (change(A) + "+lost\n", "another number of lines"),
-        (change(A).removesuffix(" }\n"), "another number of lines"),
+        (change(A) + "+lost\n", "more lines than its header"),
+        (change(A).removesuffix(" }\n"), "shorter than expected"),
+        (change(A) + "@@ -9 +9 @\n-a\n+b\n", "a part of it cannot be applied"),
+        (change(A) + f"diff --git a/{A} b/{A}\nindex 1234567..89abcde 100644\n", "has no hunk"),
+        (change(A) + "Binary files old/x.bin and new/x.bin differ\n", "a part of it cannot be applied"),
+        ("Content-Transfer-Encoding: quoted-printable\n\n" + change(A, new="a =3D 1"), "quoted-printable"),
         (change(A) + "Only in new/clients: New.java\n", "Only in new/clients"),
         (change(A.replace("A.java", "Gone.java")), "Gone.java does not exist"),
         (addition(A), "A.java already exists"),
@@ -243,6 +247,43 @@ def test_text_may_follow_the_name_of_no_file(build, tree, header, remark):
     assert (tree / "kafka-clients/p/New.java").read_text() == "new\n"
 
 
+def test_the_interdiff_of_a_cover_letter_is_not_applied(build, tree):
+    git(tree, "tag", "v1")
+    (tree / "kafka-clients/p/A.java").write_text("{\ntwo\n}\n")
+    git(tree, "commit", "-am", "Change")
+    options = ["format-patch", "-1", "--cover-letter", "--interdiff=v1"]
+    letter, own = git(tree, *options, "--stdout").split("\nFrom ")
+    git(tree, "reset", "--hard", "v1")
+    with pytest.raises(KpatchError, match="interdiff"):
+        custom.apply(tree, build({"1.patch": f"{letter}\nFrom {own}"}), print)
+    assert len(custom.apply(tree, build({"0.patch": letter, "1.patch": f"From {own}"}), print)) == 1
+
+
 def test_a_symbolic_link_is_not_taken_for_its_text(build, tree):
     with pytest.raises(KpatchError, match="symbolic link"):
         custom.apply(tree, build({"a.patch": addition(A.replace("A.", "L.")).replace("100644", "120000")}), print)
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "limit"),
+    [
+        ("a.patch", "x" * (16 << 20) + "\n", "16 MiB"),
+        ("a.patch", "+\n" * 500_001, "500,000 lines"),
+        ("series", "#" * (1 << 20) + "\n", "1 MiB"),
+        ("libraries.toml", "#\n" * 40_000, "64 KiB"),
+        ("libraries.toml", "a." * 20_000 + "a = 1", "100 dots or brackets"),
+        ("libraries.toml", "x = " + "[\n" * 2000, "100 dots or brackets"),
+    ],
+    ids=["size", "lines", "series", "libraries", "dotted key", "nesting"],
+)
+def test_oversized_input_is_refused_with_its_limit(build, name, text, limit):
+    with pytest.raises(KpatchError, match=f"{name}.*the limit is {limit}"):
+        build({name: text})
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
+def test_every_file_of_the_folder_may_have_a_byte_order_mark(build, encoding):
+    library = f'[[library]]\r\ncoordinates = "g:n:1"\r\nsha256 = "{"0" * 64}"\r\n'
+    texts = {"a#1.patch": change(A), "series": "a#1.patch # first\r\n", "libraries.toml": library}
+    found = build({name: text.encode(encoding) for name, text in texts.items()}).custom
+    assert (len(found.patches), len(found.libraries)) == (1, 1)

@@ -125,6 +125,19 @@ def test_a_failed_build_names_the_class_in_another_jar_and_keeps_the_last_one(ho
     assert (home.parents[1] / "current").resolve() == home and sorted(home.parent.iterdir()) == before
 
 
+def test_the_warnings_that_kafkas_build_makes_fatal_are_shown(tmp_path, capsys):
+    (tmp_path / "patches").mkdir()
+    sources = {
+        "clients/src/main/java/acme/Raw.java": "package acme; class Raw { java.util.List list; }",
+        "core/src/main/scala/acme/Idle.scala": "package acme; import java.util.Map; class Idle",
+    }
+    text = "".join(f"--- /dev/null\n+++ b/{path}\n@@ -0,0 +1 @@\n+{line}\n" for path, line in sources.items())
+    (tmp_path / "patches/a.patch").write_text(text)
+    assert build(tmp_path / "patches") == 0
+    notes = [line for line in capsys.readouterr().err.splitlines() if line.startswith("note: Kafka's own build")]
+    assert len(notes) == 2 and "Raw.java:1: [rawtypes]" in notes[0] and "Idle.scala:1: Unused import" in notes[1]
+
+
 def test_a_build_on_rackspan_changes_only_what_the_patch_affects(tmp_path):
     (tmp_path / "patches").mkdir()
     name = "org/apache/kafka/raft/KafkaRaftClient"

@@ -1,5 +1,7 @@
 """When a complete build may take the classes that are there: only if they were made of the same."""
 
+import subprocess
+import sys
 from contextlib import nullcontext
 from pathlib import Path
 from unittest.mock import Mock
@@ -72,3 +74,7 @@ def test_warnings_of_a_jvm_are_not_part_of_its_version(monkeypatch: pytest.Monke
     with pytest.raises(KpatchError, match="javac -version failed") as failed:
         compile.inputs()
     assert "exit code 1: no memory" in str(failed.value)
+
+
+def test_rackspans_own_build_needs_no_library_of_python() -> None:
+    subprocess.run([sys.executable, "-S", "-c", "import kpatch.cli"], cwd=paths.KAFKA_PATCH, check=True)

@@ -36,6 +36,12 @@ def test_a_rebuild_keeps_what_was_added_to_a_distribution_or_edited(tmp_path: Pa
     assert [contents(folder) for folder in tmp_path.glob("kept-*")] == [mine]
 
 
+def test_a_distribution_without_a_list_of_its_files_is_kept(tmp_path: Path) -> None:
+    files = {"libs/a.jar": "", "rackspan.json": '{"jars": {}}'}
+    own_files.replace_distribution(filled(tmp_path / "new", files), filled(tmp_path / "dist", files))
+    assert [contents(folder) for folder in tmp_path.glob("kept-*")] == [files]
+
+
 def test_a_folder_of_the_user_is_not_taken_for_output(tmp_path: Path) -> None:
     folder = filled(tmp_path / "src", {"Mine.java": "", "Mine.class": ""})
     for remove in (own_files.remove_classes, own_files.remove_sources):

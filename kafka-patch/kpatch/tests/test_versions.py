@@ -37,7 +37,7 @@ def apply(tmp_path):
     return run
 
 
-@pytest.mark.parametrize("on", custom.KINDS)
+@pytest.mark.parametrize("on", upstream.KINDS)
 @pytest.mark.parametrize(
     ("patches", "listed", "named"),
     [

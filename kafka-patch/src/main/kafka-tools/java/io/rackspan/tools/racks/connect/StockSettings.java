@@ -139,7 +139,7 @@ public record StockSettings(List<Own> set, short level, List<String> electable) 
         return set.isEmpty() && level == 0;
     }
 
-    /** One line for each obstacle, as kafka-stock-check.sh prints them. The cluster default is broker "-". */
+    /** One line for each obstacle. The cluster default is broker "-". */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
         for (Own own : set) {
