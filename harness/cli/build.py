@@ -9,8 +9,8 @@ import typer
 
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import BUILD, install
+from harness.common import junit_report
 from harness.common.errors import RackspanError, usage_error
-from harness.common.junit_report import results_folder
 from harness.distribution.build import build as build_all
 from harness.distribution.build import build_custom
 from harness.distribution.locate import KINDS, find
@@ -70,25 +70,26 @@ def build(
     progress = ConsoleProgress()
     install(BUILD, progress)
     if patches is not None and name is not None:
+        results = None if skip_tests else junit_report.start()
         out.print(str(build_custom(name, patches, progress, on or "rackspan")), markup=False)
-        if not skip_tests:
-            _test_patches(name, progress)
+        if results:
+            _test_patches(name, results, progress)
         return
     build_all(progress)
     for kind in KINDS:
         out.print(str(find(kind).home), markup=False)
 
 
-def _test_patches(name: str, progress: ConsoleProgress) -> None:
+def _test_patches(name: str, results: Path, progress: ConsoleProgress) -> None:
     """Runs the tests in the patches of a custom build. Raises RackspanError if one fails or does not compile."""
     from harness.judge.kafka_tests.edits import has_tests  # here, as every command would wait for these imports
     from harness.judge.kafka_tests.patch_tests import run_patch_tests
 
-    custom = find(name)
-    if not has_tests(custom.custom_patches):
-        return
-    build_all(progress)  # A failed test is repeated on the base.
-    result = run_patch_tests(custom, results_folder(), progress)
+    custom, result = find(name), None
+    if has_tests(custom.custom_patches):
+        build_all(progress)  # A failed test is repeated on the base.
+        result = run_patch_tests(custom, results, progress)
+    junit_report.write(results, {"Tests in the patches": result.cases() if result else []})
     if result is None:
         return
     for line in result.lines():

@@ -21,6 +21,8 @@ PACKAGES = ("harness", "spark_analysis", "system_tests")
 _ROOT = Path(__file__).resolve().parents[2]
 # The files of the project that belong to no Python package. Only a wheel has this folder; see pyproject.toml.
 _DATA = _ROOT / "harness" / "_project"
+# The folder of the package `kpatch`, which a wheel has beside the patches that it builds.
+KPATCH_PARENT = (_DATA if _DATA.is_dir() else _ROOT) / "kafka-patch"
 # Tells the programs that run from the cached copy that it is not a checkout.
 _MARKER = ".installed"
 

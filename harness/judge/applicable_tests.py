@@ -39,14 +39,14 @@ def of_kafka(build: Build, folder: Path, progress: Progress) -> Result:
 
 def result_of(found: SuiteResult, if_late: State = "skipped") -> Result:
     """A suite in which no test passed has not passed either. `if_late` is its state if the time limit is the cause."""
-    details = [*found.lines(), f"log: {found.log}"]
+    result = partial(Result, details=[*found.lines(), f"log: {found.log}"], tests=found.cases())
     if not found.ok:
-        return Result("failed", f"{found.summary()} ({_first([*found.errors, *found.failed])})", details)
+        return result("failed", f"{found.summary()} ({_first([*found.errors, *found.failed])})")
     if found.passed:
-        return Result("passed", found.summary(), details)
+        return result("passed", found.summary())
     if any(reason.startswith(NO_TIME) for reason in found.left_out.values()):
-        return Result(if_late, "no test finished within the time limit", details)
-    return Result("skipped", "no test applies", details)
+        return result(if_late, "no test finished within the time limit")
+    return result("skipped", "no test applies")
 
 
 def of_system(build: Build, base: Build, folder: Path, progress: Progress) -> Result:

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from harness.common.errors import environment_error
 from harness.common.paths import project_root
-from harness.judge.kafka_tests.class_files import ABSTRACT, INTERFACE, ClassReader
+from kpatch.classfile import ABSTRACT, INTERFACE, ClassFile
 
 # What classes name that start brokers: their tests go one class a JVM.
 _CLUSTERS = (
@@ -73,21 +73,6 @@ def artifacts(*roles: str) -> list[Artifact]:
     return list(dict.fromkeys(found))
 
 
-@dataclass(frozen=True)
-class ClassFile:
-    """Parts of a class file: its superclass, flags, and the texts of its constant pool."""
-
-    parent: str
-    flags: int
-    texts: frozenset[str]
-
-
-def read_class(data: bytes) -> ClassFile:
-    """Parses the head of a class file (JVMS 4.1)."""
-    found = ClassReader(data)
-    return ClassFile(found.parent, found.flags, found.texts)
-
-
 class JarClasses:
     """The classes of some jars."""
 
@@ -97,7 +82,7 @@ class JarClasses:
             with zipfile.ZipFile(jar) as content:
                 for entry in content.namelist():
                     if entry.endswith(".class") and "$" not in entry:
-                        self._classes.setdefault(entry.removesuffix(".class"), read_class(content.read(entry)))
+                        self._classes.setdefault(entry.removesuffix(".class"), ClassFile(content.read(entry)))
 
     @cached_property
     def tests(self) -> list[str]:
@@ -109,9 +94,9 @@ class JarClasses:
         """True if a class, or one that it extends, names what starts brokers."""
         entry = name.replace(".", "/")
         while (found := self._classes.get(entry)) is not None:
-            if names_cluster(found.texts):
+            if names_cluster(found.strings):
                 return True
-            entry = found.parent
+            entry = found.parents[0]
         return False
 
 

@@ -12,12 +12,12 @@ import signal
 import socket
 import subprocess
 import time
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache
 from pathlib import Path
 
-from junitparser import Error, Failure, JUnitXml
+from junitparser import Error, Failure, JUnitXml, TestCase
 
 from harness.distribution.jdk import runtime_version
 
@@ -35,6 +35,7 @@ _BEGUN = " :: STARTED"
 _UNDISCOVERED = "TestEngine with ID 'junit-jupiter' encountered"
 _REPORT = "TEST-junit-jupiter.xml"
 _JQWIK_REPORT = "TEST-jqwik.xml"  # only with that engine on the class path
+_FRAME = re.compile(r"^\tat (?:\S*/)?([\w.$]+)\.([\w$<>]+)\(", re.MULTILINE)
 _READ_BYTES = 1 << 24  # of a log, from its end
 _FILE_BYTES = 1 << 32  # that a JVM may write to a file, its log among them
 _PR_CAPBSET_DROP, _CAP_DAC_OVERRIDE, _CAP_DAC_READ_SEARCH = 24, 1, 2
@@ -71,10 +72,16 @@ class JvmRun:
         *,
         options: Sequence[str] = (),
         methods: Collection[str] = (),
+        config: Path | None = None,
     ) -> None:
-        """`options` go to the JVM. With `methods`, only the tests with these method names run."""
+        """`options` go to the JVM. With `methods`, only the tests with these method names run.
+
+        Tests find the folder `config` at ../config, as in Kafka's repository.
+        """
         shutil.rmtree(folder, ignore_errors=True)
         (folder / "work" / "tmp").mkdir(parents=True)
+        if config:
+            (folder / "config").symlink_to(config)
         self.classes, self.folder = classes, folder
         command = [
             jdk_tool("java"),
@@ -127,6 +134,15 @@ class JvmRun:
         results = parse(report, self.classes, *report.parent.glob(_JQWIK_REPORT))
         return {name: replace(result, used=used) for name, result in results.items()}
 
+    def stacks(self) -> dict[str, list[tuple[str, str]]]:
+        """The class and the method of each frame of each failure, innermost first. Call it after `outcomes`."""
+        files = (file for name in (_REPORT, _JQWIK_REPORT) for file in (self.folder / "reports").glob(name))
+        return {
+            _test_name(case): _FRAME.findall((bad.text or "").partition("\nCaused by: ")[0])
+            for case in _cases(files)
+            for bad in case.result
+        }
+
     def end(self) -> None:
         """Kills the JVM and what it started."""
         with contextlib.suppress(ProcessLookupError):
@@ -172,11 +188,10 @@ def parse(report: Path, classes: Sequence[str], *more: Path) -> dict[str, ClassR
     tests: dict[str, dict[str, str]] = {name: {} for name in classes}
     messages: dict[str, dict[str, str]] = {name: {} for name in classes}
     seconds = dict.fromkeys(classes, 0.0)
-    for case in (case for file in (report, *more) for suite in JUnitXml.fromfile(str(file)) for case in suite):
-        outer, _, inner = (case.classname or "").partition("$")
+    for case in _cases([report, *more]):
+        outer, name = (case.classname or "").partition("$")[0], _test_name(case)
         if outer not in tests:
             continue
-        name = f"{inner}.{case.name}" if inner else case.name or ""
         bad = next((r for r in case.result if isinstance(r, (Failure, Error))), None)
         state = FAILED if bad is not None else SKIPPED if case.is_skipped else PASSED
         # The same name twice: the worse one counts.
@@ -187,6 +202,15 @@ def parse(report: Path, classes: Sequence[str], *more: Path) -> dict[str, ClassR
             messages[outer][name] = words[0][:300] if words else ""
         seconds[outer] += case.time or 0.0
     return {name: ClassResult(tests[name], round(seconds[name], 3), "", messages[name]) for name in classes}
+
+
+def _cases(reports: Iterable[Path]) -> Iterator[TestCase]:
+    return (case for file in reports for suite in JUnitXml.fromfile(str(file)) for case in suite)
+
+
+def _test_name(case: TestCase) -> str:
+    inner = (case.classname or "").partition("$")[2]
+    return f"{inner}.{case.name}" if inner else case.name or ""
 
 
 def _unloaded(log: str) -> str:

@@ -67,7 +67,7 @@ def _trials(overlay: Overlay) -> list[Trial]:
         module, methods = planned[name]
         if methods is not None:
             result.left_out[f"the unchanged tests of {name.replace('/', '.')}"] = "they start clusters"
-        if any(_FLAKY in reader.texts for reader in tests.lineage(name).values()):
+        if any(_FLAKY in reader.strings for reader in tests.lineage(name).values()):
             result.left_out[f"the @Flaky tests of {name.replace('/', '.')}"] = "Kafka's build leaves them out too"
         if methods is None or methods:
             trials.append(Trial(overlay, name, module, methods or ()))
@@ -82,7 +82,7 @@ def _plan_users(edit: Edit, overlay: Overlay, planned: _Plan) -> bool:
     else:
         words = [edit.source.name]
         readers = filter(None, map(tests.reader, tests.reachable(planned)))
-        if any(edit.source.name in text for reader in readers for text in reader.texts):
+        if any(edit.source.name in text for reader in readers for text in reader.strings):
             return True
     users = [user for word in words for user in users_of(word, tests)]
     for user in users:

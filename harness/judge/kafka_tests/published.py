@@ -10,10 +10,9 @@ from functools import cached_property
 from pathlib import Path, PurePosixPath
 
 from harness.common.errors import environment_error
-from harness.judge.kafka_tests.class_files import ABSTRACT, INTERFACE, ClassReader
 from harness.judge.kafka_tests.classes import Artifact, artifacts, names_cluster
+from kpatch.classfile import ABSTRACT, INTERFACE, ClassFile
 
-SOURCE_SUFFIXES = (".java", ".scala")
 _TEST_ANNOTATION = re.compile(
     r"L(?:org/junit|org/apache/kafka/common/test/api|net/jqwik/api)/(?:\w+/)*"
     r"(?:\w*Tests?|TestFactory|\w+Template|Nested|Property|Example);"
@@ -40,11 +39,11 @@ class Source:
         return PurePosixPath(self.path).stem
 
 
-def defines(file_name: str, text: bytes, name: str, compiled: ClassReader) -> bool:
+def defines(file_name: str, text: bytes, name: str, compiled: ClassFile) -> bool:
     """True if the class with this internal name was compiled from the source file."""
     package = _PACKAGE.search(text)
     prefix = f"{package[1].decode().replace('.', '/')}/" if package else ""
-    return name.startswith(prefix) and compiled.declarations().source == file_name
+    return name.startswith(prefix) and compiled.source == file_name
 
 
 class PublishedTests:
@@ -65,7 +64,7 @@ class PublishedTests:
         self.libraries: list[Artifact] = artifacts("test", "junit", "kerberos", "moretests")
         self._jars = {a.name: a.file for a in self.libraries if a.file.name.endswith("-test.jar")}
         self._open: dict[Path, zipfile.ZipFile] = {}
-        self._readers: dict[bytes, ClassReader] = {}
+        self._readers: dict[bytes, ClassFile] = {}
 
     def close(self) -> None:
         """Closes the jars."""
@@ -94,39 +93,51 @@ class PublishedTests:
         except KeyError:
             return None
 
+    def resources(self) -> dict[Source, bytes]:
+        """The published resources of all modules."""
+        entries = ((module, jar, entry) for module, jar in self._jars.items() for entry in self._zip(jar).namelist())
+        skipped = (".class", "/", "META-INF/MANIFEST.MF")
+        return {
+            Source(m, entry): self._zip(jar).read(entry) for m, jar, entry in entries if not entry.endswith(skipped)
+        }
+
+    def published(self, name: str) -> ClassFile:
+        """The published class, also if the patches replace it."""
+        return self._parsed(self.original(name))
+
     def original(self, name: str) -> bytes:
         """The published class file."""
         return self._zip(self._jars[self.modules[name]]).read(f"{name}.class")
 
     def source_of(self, name: str) -> Source | None:
         """The source of a published class; None if the class is generated."""
-        module, compiled = self.modules[name], self._parsed(self.original(name))
-        wanted = compiled.declarations().source
+        module, compiled = self.modules[name], self.published(name)
+        wanted = compiled.source
         entries = self._zip(self._sources[module]).namelist()
         found = (Source(module, entry) for entry in entries if entry.rpartition("/")[2] == wanted)
         return next((s for s in found if defines(wanted, self.text(s) or b"", name, compiled)), None)
 
-    def reader(self, name: str) -> ClassReader | None:
+    def reader(self, name: str) -> ClassFile | None:
         """The class as tests will load it; None if it is not among the tests."""
         file = self._front / f"{name}.class"
         if file.is_file():
             return self._parsed(file.read_bytes())
-        return self._parsed(self.original(name)) if name in self.modules else None
+        return self.published(name) if name in self.modules else None
 
-    def lineage(self, name: str) -> dict[str, ClassReader]:
+    def lineage(self, name: str) -> dict[str, ClassFile]:
         """The class and those of its superclasses that are among the tests."""
         found = {}
         while (reader := self.reader(name)) is not None:
             found[name] = reader
-            name = reader.parent
+            name = reader.parents[0]
         return found
 
     def has_tests(self, name: str) -> bool:
         """True if the class or a class inside it declares or inherits tests."""
         readers = self.lineage(name).values()
-        if any(_TEST_ANNOTATION.fullmatch(text) for reader in readers for text in reader.texts):
+        if any(_TEST_ANNOTATION.fullmatch(text) for reader in readers for text in reader.strings):
             return True
-        return any(self.has_tests(text) for reader in readers for text in reader.texts if text.startswith(f"{name}$"))
+        return any(self.has_tests(text) for reader in readers for text in reader.strings if text.startswith(f"{name}$"))
 
     def is_runnable(self, name: str) -> bool:
         """True for a concrete top-level class with tests."""
@@ -137,7 +148,7 @@ class PublishedTests:
 
     def starts_cluster(self, name: str) -> bool:
         """True if the class or a superclass starts brokers."""
-        return any(names_cluster(reader.texts) for reader in self.lineage(name).values())
+        return any(names_cluster(reader.strings) for reader in self.lineage(name).values())
 
     def mentioning(self, word: str) -> list[str]:
         """The published top-level classes that contain a class name or a file name, the smallest first."""
@@ -147,7 +158,7 @@ class PublishedTests:
 
     def subclasses(self, name: str) -> list[str]:
         """The published classes that extend or implement a class, also indirectly."""
-        direct = [n for n in self.mentioning(name) if (reader := self.reader(n)) and name in reader.supertypes]
+        direct = [n for n in self.mentioning(name) if (reader := self.reader(n)) and name in reader.parents]
         return [found for child in direct for found in (child, *self.subclasses(child))]
 
     def reachable(self, names: Iterable[str]) -> set[str]:
@@ -157,7 +168,7 @@ class PublishedTests:
         ahead = set(names)
         while ahead:
             found |= ahead
-            texts = {text for reader in map(self.reader, ahead) if reader for text in reader.texts}
+            texts = {text for reader in map(self.reader, ahead) if reader for text in reader.strings}
             ahead = ({used for text in texts for used in _TYPE.findall(text)} | texts) & known - found
         return found
 
@@ -170,9 +181,9 @@ class PublishedTests:
         found = [(name, self.original(name)) for name in self.modules if "$" not in name]
         return dict(sorted(found, key=lambda item: len(item[1])))
 
-    def _parsed(self, data: bytes) -> ClassReader:
+    def _parsed(self, data: bytes) -> ClassFile:
         if data not in self._readers:
-            self._readers[data] = ClassReader(data)
+            self._readers[data] = ClassFile(data)
         return self._readers[data]
 
     def _zip(self, file: Path) -> zipfile.ZipFile:

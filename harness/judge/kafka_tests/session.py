@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from harness.common.junit_report import Case, State
 from harness.common.progress import Progress
 
 # Compilers and tests run for seconds, most of which the optimising compiler would take.
@@ -19,6 +20,10 @@ NO_TIME = "the time budget was used up"
 
 class OutOfTimeError(Exception):
     """The time budget is used up."""
+
+
+class NoTickError(Exception):
+    """Ends a `Session.step` without its tick."""
 
 
 @dataclass
@@ -32,6 +37,7 @@ class SuiteResult:
     errors: dict[str, str] = field(default_factory=dict)  # does not apply or compile
     excused: dict[str, str] = field(default_factory=dict)  # failed, but not because of the patches
     left_out: dict[str, str] = field(default_factory=dict)  # did not run, or not to the end
+    first: dict[tuple[str, str], str] = field(default_factory=dict)  # class and test -> state in the first attempt
 
     @property
     def ok(self) -> bool:
@@ -49,6 +55,19 @@ class SuiteResult:
         groups = {"error": self.errors, "failed": self.failed, "excused": self.excused, "left out": self.left_out}
         return [f"{label}: {name}: {why}" for label, group in groups.items() for name, why in group.items()]
 
+    def cases(self) -> list[Case]:
+        """Each test that ran, and each class or file that did not, for JUnit XML."""
+        groups: list[tuple[State, dict[str, str]]] = [("skipped", self.left_out | self.excused)]
+        groups.append(("failed", self.errors | self.failed))
+        verdicts = {name: (state, why) for state, group in groups for name, why in group.items()}
+        plain: dict[str, tuple[State, str]] = {"passed": ("passed", ""), "skipped": ("skipped", "JUnit skipped it")}
+        found = []
+        for (group, test), first in self.first.items():
+            unconfirmed: tuple[State, str] = ("unknown", f"it failed once, and {NO_TIME}")
+            state, why = verdicts.pop(f"{group}.{test}", plain.get(first, unconfirmed))
+            found.append(Case(group, test, state, message=why))
+        return found + [Case(name, name, state, message=why) for name, (state, why) in verdicts.items()]
+
 
 @dataclass(frozen=True)
 class Session:
@@ -65,6 +84,12 @@ class Session:
         if seconds <= 0:
             raise OutOfTimeError
         return min(seconds, limit)
+
+    @contextlib.contextmanager
+    def step(self, label: str) -> Iterator[None]:
+        """A step of the progress, which is shown as failed if it raises NoTickError."""
+        with contextlib.suppress(NoTickError), self.progress.step(label):
+            yield
 
     def record(self, title: str, text: str) -> None:
         """Appends a section to the log."""

@@ -1,7 +1,8 @@
 """Runs a test class on a custom build, and decides which failures the patches cause.
 
 Some of Kafka's tests are flaky, and more so on a busy machine. A failure counts only if it repeats, while the published
-version of the test passes on the base in between.
+version of the test passes on the base in between. A new test is excused if published tests fail on the base in the same
+place and with the same message.
 """
 
 from __future__ import annotations
@@ -15,10 +16,11 @@ from pathlib import Path
 from harness.common.paths import project_root
 from harness.distribution.locate import Distribution, find
 from harness.judge.kafka_tests.classes import selection
+from harness.judge.kafka_tests.controls import Control, Frame, control_for, published_frames
 from harness.judge.kafka_tests.edits import OWN_MODULE
 from harness.judge.kafka_tests.junit import FAILED, PASSED, SKIPPED, ClassResult, JvmRun
 from harness.judge.kafka_tests.overlay import Overlay
-from harness.judge.kafka_tests.session import BRIEF, NO_TIME, OutOfTimeError
+from harness.judge.kafka_tests.session import BRIEF, NO_TIME, NoTickError, OutOfTimeError
 from harness.judge.kafka_tests.variants import libraries
 from harness.spec.rackspan_level import formatted_level
 
@@ -38,6 +40,7 @@ class Trial:
         self._listed = selection(formatted_level({}, overlay.custom.patches))
         self._is_published = name in overlay.tests.modules
         self._suspects: dict[str, str] = {}
+        self._stacks: dict[str, list[Frame]] = {}  # of the failures of the last attempt
 
     def run(self) -> None:
         """Adds the class's tests to the session's result, or the reason why the class is left out."""
@@ -66,6 +69,7 @@ class Trial:
         return None
 
     def _judge(self, first: ClassResult) -> None:
+        self._result.first |= {(self._name, test): state for test, state in first.tests.items()}
         self._result.passed += first.count(PASSED)
         self._result.skipped += first.count(SKIPPED)
         if not first.count(PASSED) and not first.count(FAILED):
@@ -78,6 +82,7 @@ class Trial:
         if self._suspects and (error := self._overlay.obstacle(self._internal_name)):
             for test in list(self._suspects):
                 self._excuse(test, f"needs a source that does not compile: {error}")
+        self._try_controls()
         self._try_base(list(self._suspects))
         self._try_custom(list(self._suspects))
         while sample := list(self._suspects)[:_SAMPLE]:
@@ -93,6 +98,22 @@ class Trial:
             for test in tests:
                 if found.failure or found.tests.get(test) == FAILED:
                     self._excuse(test, f"fails without the patches too: {found.failure or found.messages[test]}")
+
+    def _try_controls(self) -> None:
+        published, stacks = self._overlay.tests, self._stacks
+        failures: dict[Control, list[tuple[str, list[Frame]]]] = {}
+        for test in [test for test in self._suspects if not self._is_published or self._is_new(test)]:
+            frames = published_frames(stacks.get(test, ()), published)
+            if not frames or not (control := control_for(frames[-1], published)):
+                continue
+            if control not in failures:
+                other = Trial(self._overlay, control.name, published.modules[control.name])
+                found = other._attempt(self._overlay.base, control.methods)
+                places = {name: published_frames(stack, published) for name, stack in other._stacks.items()}
+                failures[control] = [(why, places.get(name, [])[:1]) for name, why in found.messages.items()]
+            if (self._suspects[test], frames[:1]) in failures[control]:
+                name = control.name.rpartition("/")[2]
+                self._excuse(test, f"{name} fails in the same way without the patches: {self._suspects[test]}")
 
     def _is_new(self, test: str) -> bool:
         """True if neither the published class nor its superclasses have the test's method."""
@@ -120,25 +141,32 @@ class Trial:
         """Raises OutOfTimeError, so that the budget never causes a failure."""
         limit = self._listed.limit(self._name)
         seconds = self._session.remaining(limit)
+        if distribution is self._overlay.base:
+            self._overlay.refresh_base([self._internal_name])
         path = self._overlay.class_path(distribution, self._module)
         options = [f"--add-opens=java.base/java.{package}=ALL-UNNAMED" for package in _OPENED]
         options += () if self._listed.own_limit(self._name) and not methods else BRIEF
         if self._module == OWN_MODULE:
-            path.insert(1, project_root() / "kafka-patch/src/test/resources")
+            path.insert(2, project_root() / "kafka-patch/src/test/resources")
             official = [*libraries(find("stock")), *self._overlay.tests.class_path("")]
             options.append(f"-Drackspan.stock.path={os.pathsep.join(map(str, official))}")
         label = f"{self._name.rpartition('.')[2]} on {distribution.custom_name or distribution.kind}"
         label += f", {len(methods)} method(s)" if methods else ""
-        with self._session.progress.step(label):
+        with self._session.step(label):
             folder = Path(tempfile.mkdtemp(dir=self._session.work))  # A test may leave files that cannot be deleted.
-            jvm = JvmRun(path, [self._name], folder, options=options, methods=methods)
+            jvm = JvmRun(
+                path, [self._name], folder, options=options, methods=methods, config=distribution.home / "config"
+            )
             try:
                 found = jvm.outcomes(seconds)[self._name]
+                self._stacks = jvm.stacks() if found.messages else {}
             finally:
                 jvm.end()
                 self._session.record(label, jvm.printed())
             if found.failure.startswith("timed out") and seconds < limit:
                 raise OutOfTimeError(f" ({found.failure})")
+            if found.failed or not found.count(PASSED):
+                raise NoTickError
         return found
 
 

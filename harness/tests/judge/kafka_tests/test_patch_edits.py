@@ -123,6 +123,7 @@ def test_each_file_that_cannot_be_used_is_named(tmp_path: Path) -> None:
     assert result is not None and not result.ok and result.passed == 0
     assert result.errors.keys() == {UUID, missing, outside, "2.patch"}
     assert result.errors[UUID] == "1.patch does not apply: the published file differs from the hunk at line 1"
+    assert "    -b\n    +c" in result.log.read_text()
     assert result.left_out.keys() == {generator, script, deleted}
     assert all(line in result.log.read_text() for line in result.lines())
 

@@ -12,6 +12,7 @@ from harness.common.paths import project_root
 from harness.common.progress import Progress
 from harness.distribution.locate import Distribution
 from harness.judge.kafka_tests.patch_tests import run_patch_tests
+from harness.judge.kafka_tests.published import PublishedTests
 from harness.judge.kafka_tests.related_tests import run_related_tests
 from harness.tests.judge.kafka_tests.custom_builds import custom_build, diff, published_source
 from harness.tests.support.commands import rackspan
@@ -57,19 +58,57 @@ public class AuditTest {
 
 def test_new_java_tests_run_on_the_build_and_bad_files_are_named(tmp_path: Path) -> None:
     empty, wrong = f"{TESTS}/EmptyTest.java", f"{TESTS}/WrongTest.java"
-    shaded = f"{TESTS}/requests/PushTelemetryRequestTest.java"
+    docker = f"{TESTS}/security/oauthbearer/ClientAssertionKeycloakIntegrationTest.java"
+    new_docker = f"{TESTS}/BoxTest.java"
     tests = diff("clients/src/test/java/acme/AuditTest.java", None, NEW_JAVA)
     tests += diff("clients/src/test/resources/audit.txt", None, "on\n")
     tests += diff(empty, None, f"package {COMMON};\nclass EmptyTest {{ void forgotten() {{ }} }}\n")
     tests += diff(wrong, None, f"package {COMMON};\nclass WrongTest {{ Missing field; }}\n")
-    tests += edited("kafka-clients", shaded, "public class", "class")
+    tests += edited("kafka-clients", docker, "public class", "class")
+    tests += diff(
+        new_docker, None, f"package {COMMON};\nimport org.testcontainers.Testcontainers;\nclass BoxTest {{ }}\n"
+    )
 
     result = run_patch_tests(with_change(tmp_path, "Uuid.java", *BROKEN_HASH, tests), tmp_path, Progress())
 
     assert result is not None and (result.passed, result.skipped) == (4, 1)
     assert result.failed == {"acme.AuditTest.seesTheBuild(int)[2]": "expected: <8> but was: <2>"}
     assert result.errors == {wrong: "does not compile: WrongTest.java:2: cannot find symbol class Missing"}
-    assert result.left_out.keys() == {empty, shaded} and "without the patches either" in result.left_out[shaded]
+    assert result.left_out.keys() == {empty, docker, new_docker}
+    assert "without the patches either" in result.left_out[docker] and "testcontainers" in result.left_out[new_docker]
+
+
+def new_test(folder: str, name: str, body: str) -> str:
+    package = folder.partition("/java/")[2].replace("/", ".")
+    method = f"@org.junit.jupiter.api.Test void runs() throws Exception {{ {body} }}"
+    return diff(f"{folder}/{name}.java", None, f"package {package};\nclass {name} {{ {method} }}\n")
+
+
+CONNECT = "connect/runtime/src/test/java/org/apache/kafka/connect/runtime/isolation"
+
+
+def test_the_tests_of_each_module_get_what_they_need(tmp_path: Path) -> None:
+    plugins = "TestPlugins.pluginPath(); org.apache.http.impl.client.HttpClients.createMinimal().close();"
+    patch = new_test(CONNECT, "PluginsOnDiskTest", plugins)
+    patch += new_test(TESTS, "SettingsTest", 'new java.io.FileReader("../config/producer.properties").close();')
+    patch += edited("kafka-clients", f"{TESTS}/requests/PushTelemetryRequestTest.java", "public class", "class")
+
+    result = run_patch_tests(custom_build(tmp_path, [patch]), tmp_path, Progress())
+
+    assert result is not None and result.passed > 3 and result.lines() == []
+
+
+def test_a_new_test_is_not_blamed_for_a_helper_that_fails_on_the_base(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(PublishedTests, "resources", lambda _: {})
+    patch = new_test(CONNECT, "PluginsOnDiskTest", "TestPlugins.pluginPath();")
+    patch += new_test(TESTS, "WrongTest", 'org.apache.kafka.test.TestUtils.waitForCondition(() -> false, 1, "never");')
+
+    result = run_patch_tests(custom_build(tmp_path, [patch]), tmp_path, Progress())
+
+    assert result is not None and list(result.failed) == [f"{COMMON}.WrongTest.runs()"]
+    assert ["fails in the same way without the patches" in why for why in result.excused.values()] == [True]
 
 
 def test_new_failures_in_a_class_with_a_known_difference(tmp_path: Path) -> None:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+import contextlib
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -35,6 +36,9 @@ class ScriptedJvm:
     def outcomes(self, seconds: float) -> dict[str, ClassResult]:
         return {CLASS: self.result}
 
+    def stacks(self) -> dict[str, list[tuple[str, str]]]:
+        return {}
+
     def end(self) -> None:
         """Nothing runs."""
 
@@ -50,7 +54,7 @@ def play(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Play:
         steps = [step.split(":") for step in script.split()]
         custom = custom_build(tmp_path, [], kind=kind)
 
-        def start(path: Sequence[Path], *_: object, options: Sequence[str], methods: Collection[str]) -> ScriptedJvm:
+        def start(path: Sequence[Path], *_: object, **options: object) -> ScriptedJvm:
             side, result = steps.pop(0)
             assert (side == "custom") == any(jar.is_relative_to(custom.home) for jar in path)
             return ScriptedJvm(RESULTS[result])
@@ -104,3 +108,34 @@ def test_the_budget_never_causes_a_failure(play: Play, script: str, seconds: flo
 
     assert result.ok and result.left_out[CLASS].startswith(NO_TIME)
     assert ("wrong" in result.left_out[CLASS]) == ("fail" in script)
+
+
+@pytest.mark.parametrize(
+    ("script", "seconds", "states"),
+    [
+        ("custom:pass", None, ["passed"]),
+        ("custom:fail base:fail", None, ["skipped"]),
+        ("custom:fail base:pass custom:fail base:pass custom:fail", None, ["failed"]),
+        ("custom:hang base:pass custom:hang", None, ["failed"]),
+        ("custom:fail base:pass custom:hang", 300, ["unknown", "skipped"]),
+    ],
+)
+def test_the_cases_for_junit_xml(play: Play, script: str, seconds: float | None, states: list[str]) -> None:
+    assert [case.state for case in play(script, seconds).cases()] == states
+
+
+@pytest.mark.parametrize(("script", "ticks"), [("custom:pass", 1), ("custom:none", 0), ("custom:fail base:fail", 0)])
+def test_only_a_run_that_passed_has_a_tick(
+    play: Play, monkeypatch: pytest.MonkeyPatch, script: str, ticks: int
+) -> None:
+    ended = []
+
+    @contextlib.contextmanager
+    def step(_: Progress, label: str) -> Iterator[None]:
+        yield
+        ended.append(label)
+
+    monkeypatch.setattr(Progress, "step", step)
+    play(script)
+
+    assert len(ended) == ticks
