@@ -100,7 +100,7 @@ public final class PartitionHooks {
     }
 
     public SequenceGaps sequenceGaps() {
-        return new SequenceGaps(partition.topicPartition(), racks, doubt);
+        return new SequenceGaps(partition.topicPartition(), doubt);
     }
 
     public FullFollowers fullFollowers() {

@@ -64,9 +64,11 @@ final class SequenceGapsTest extends StalledFollowerTest {
     }
 
     @Test
-    void aTopicThatRequiresOneRackBehavesAsInKafka() {
+    void aTopicThatRequiresOneRackIsProtectedToo() {
         start(Map.of());
-        pass(SILENCE_MS);
+        pass(SILENCE_MS, 2);
+        assertEquals(NOT_LEADER_OR_FOLLOWER, gap());
+        fetch(3);
         assertEquals(OUT_OF_ORDER_SEQUENCE_NUMBER, gap());
     }
 }

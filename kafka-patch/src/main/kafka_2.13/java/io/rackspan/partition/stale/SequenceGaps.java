@@ -6,9 +6,6 @@ import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.NotLeaderOrFollowerException;
 import org.apache.kafka.common.errors.OutOfOrderSequenceException;
 
-import io.rackspan.common.Rule;
-import io.rackspan.partition.minimums.RackGates;
-
 /**
  * Keeps a leader that may have been replaced from reporting a gap in a producer's sequence.
  *
@@ -16,11 +13,11 @@ import io.rackspan.partition.minimums.RackGates;
  * cut off. That log lacks the batches that the new leader took. OUT_OF_ORDER_SEQUENCE_NUMBER would make the producer
  * renumber its unanswered batches, which the new leader would then append a second time.
  */
-public record SequenceGaps(TopicPartition partition, RackGates racks, LeaderDoubt doubt) {
+public record SequenceGaps(TopicPartition partition, LeaderDoubt doubt) {
 
     /** The error that the producer gets for a gap. */
     public ApiException report(OutOfOrderSequenceException gap) {
-        if (!racks.applies(Rule.STALE_LEADER) || !doubt.mayLackWrites()) {
+        if (!doubt.mayLackWrites()) {
             return gap;
         }
         return new NotLeaderOrFollowerException("A follower of " + partition +

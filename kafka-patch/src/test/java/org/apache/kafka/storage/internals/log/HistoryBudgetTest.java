@@ -80,17 +80,17 @@ final class HistoryBudgetTest {
         return ProducerStateManager.readSnapshot(log.takeSnapshot(false).orElseThrow()).size();
     }
 
-    /** Writes a snapshot as release 4.3.1-2 did, with earlier batches of every producer. */
+    /** Writes a snapshot as release 4.3.1-2 did, with six batches of every producer. */
     private File writeOldSnapshot(String topic, int producers) throws IOException {
         ProducerSnapshot snapshot = new ProducerSnapshot();
-        for (int offset = 0; offset < 2 * producers; offset++) {
-            snapshot.producerEntries().add(new ProducerSnapshot.ProducerEntry().setProducerId(offset / 2)
-                .setLastSequence(offset % 2).setLastOffset(offset).setTimestamp(time.milliseconds())
-                .setCurrentTxnFirstOffset(offset < 2 ? 0 : -1));
+        for (int offset = 0; offset < 6 * producers; offset++) {
+            snapshot.producerEntries().add(new ProducerSnapshot.ProducerEntry().setProducerId(offset / 6)
+                .setLastSequence(offset % 6).setLastOffset(offset).setTimestamp(time.milliseconds())
+                .setCurrentTxnFirstOffset(offset < 6 ? 0 : -1));
         }
         byte[] bytes = MessageUtil.toVersionPrefixedBytes((short) 1, snapshot);
         ByteBuffer.wrap(bytes).putInt(2, (int) Crc32C.compute(bytes, 6, bytes.length - 6));
-        File file = LogFileUtils.producerSnapshotFile(directory(topic), 2L * producers);
+        File file = LogFileUtils.producerSnapshotFile(directory(topic), 6L * producers);
         return Files.write(file.toPath(), bytes).toFile();
     }
 
@@ -106,6 +106,7 @@ final class HistoryBudgetTest {
         assertTrue(keepsFirstBatch(logs.get(0), 0));
         assertFalse(keepsFirstBatch(logs.get(1), 1));
         assertTrue(keepsFirstBatch(logs.get(1), MANY - 1));
+        time.sleep(RecentBatches.RETRY_MS);
         assertEquals(MANY + CAPACITY + 2, snapshotEntries(logs.get(0)) + snapshotEntries(logs.get(1)));
         write(logs.get(1), 1, true);
         assertTrue(keepsFirstBatch(logs.get(1), 1), "a returning producer starts from Kafka's five batches");
@@ -134,7 +135,7 @@ final class HistoryBudgetTest {
         assertTrue(keepsFirstBatch(fresh, 0));
         assertTrue(keepsFirstBatch(stale, MANY - 1));
         assertEquals(MANY, stale.producerIdCount());
-        assertEquals(MANY + CAPACITY - 1, snapshotEntries(stale));
+        assertEquals(MANY + 5 * (CAPACITY - 1), snapshotEntries(stale));
     }
 
     @Test

@@ -18,6 +18,7 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** Two producers write seven batches of two records each, in turn, and the broker then loads a snapshot. */
@@ -134,8 +135,24 @@ final class RecentBatchesTest {
     }
 
     @Test
-    void withoutReadAheadTheSnapshotHasOneEntryForEachProducer() throws IOException {
-        assertEquals(2, ProducerStateManager.readSnapshot(written().takeSnapshot(false).orElseThrow()).size());
+    void withoutReadAheadKafkasFiveBatchesSurviveARestart() throws IOException {
+        ProducerStateManager before = written();
+        before.takeSnapshot();
+        ProducerStateManager after = reloaded();
+        for (long producer : List.of(IDEMPOTENT, TRANSACTIONAL)) {
+            assertEquals(batches(before, producer), batches(after, producer));
+            ProducerStateEntry state = after.lastEntry(producer).orElseThrow();
+            assertEquals(before.lastEntry(producer).orElseThrow().lastTimestamp(), state.lastTimestamp());
+            assertNull(state.history, "the budget is for read-ahead");
+        }
+        assertEquals(OptionalLong.of(2), after.firstUndecidedOffset());
+    }
+
+    @Test
+    void aProducerThatRetriesNoMoreHasOneEntry() throws IOException {
+        ProducerStateManager manager = written();
+        time.sleep(RecentBatches.RETRY_MS);
+        assertEquals(2, ProducerStateManager.readSnapshot(manager.takeSnapshot(false).orElseThrow()).size());
     }
 
     @Test

@@ -20,6 +20,7 @@ import java.util.Optional;
  *
  * <p>Kafka's snapshot stores only the last batch. The earlier ones are stored as additional entries just before the
  * producer's own. A broker that does not merge them overwrites each entry with the next, and so gets Kafka's state.
+ * A recent producer without a history stores Kafka's five batches in that way, because their responses can be lost too.
  */
 final class RecentBatches {
 
@@ -106,10 +107,11 @@ final class RecentBatches {
     /** The entries to store before {@code last}, which holds the producer's last batch. */
     List<ProducerSnapshot.ProducerEntry> before(ProducerSnapshot.ProducerEntry last, ProducerStateEntry state) {
         BatchHistory history = state.history;
-        if (history == null || !isKept(history)) {
+        boolean hasHistory = history != null && isKept(history);
+        if (!hasHistory && state.lastTimestamp() <= time.milliseconds() - RETRY_MS) {
             return List.of();
         }
-        return history.batches(state.producerEpoch()).stream()
+        return (hasHistory ? history.batches(state.producerEpoch()) : state.batchMetadata()).stream()
             .filter(batch -> batch.lastOffset() < last.lastOffset())
             .map(batch -> last.duplicate()
                 .setLastSequence(batch.lastSeq())
@@ -139,13 +141,16 @@ final class RecentBatches {
 
     private ProducerStateEntry merge(List<ProducerStateEntry> entries) {
         ProducerStateEntry last = entries.get(entries.size() - 1);
-        if (entries.size() > 1) {
-            BatchHistory history = new BatchHistory();
-            entries.forEach(entry -> copy(entry, history));
-            history.extendTo(neededUntilAfterLoad(last));
-            if (isKept(history)) {
-                config.historyBudget.admit(log, last, history);
-            }
+        if (entries.size() <= ProducerStateEntry.NUM_BATCHES_TO_RETAIN) {
+            ProducerStateEntry first = entries.get(0);
+            entries.subList(1, entries.size()).forEach(first::update);
+            return first;
+        }
+        BatchHistory history = new BatchHistory();
+        entries.forEach(entry -> copy(entry, history));
+        history.extendTo(neededUntilAfterLoad(last));
+        if (isKept(history)) {
+            config.historyBudget.admit(log, last, history);
         }
         return last;
     }
