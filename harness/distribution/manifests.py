@@ -13,6 +13,8 @@ from harness.common.progress import Progress
 from harness.distribution.helm import CONFIG, install_helm, installed_helm, render
 
 _HEADER = "# Generated from the defaults of the Helm chart in config/kubernetes/chart.\n"
+# Helm sets this after its check of an upgrade. kubectl checks nothing, so the roller waits until the operator sets it.
+_AGREED = ', rackspan.io/defaults: "6"}\n'
 _POLICY = """# Create the policy before you apply this file:
 #
 #     kubectl create configmap kafka-autopilot --from-file=policy.yaml
@@ -31,6 +33,7 @@ def manifests(helm: Path) -> dict[Path, str]:
     for source, text in _documents(render(helm, "--no-hooks")):
         if source == "brokers":
             source += yaml.safe_load(text)["metadata"]["name"].removeprefix("kafka")
+            text = text.replace(_AGREED, "}\n", 1)
         files.setdefault(CONFIG / "kubernetes" / f"{source}.yaml", []).append(text)
     return {file: _HEADER + "---\n".join(texts) for file, texts in files.items()}
 

@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from harness.common.errors import RackspanError
-from harness.distribution.helm import CHART
+from harness.distribution.helm import CHART, CONFIG
 from harness.tests.support.chart import pod, pods, rendered, variables_of
 from harness.tests.support.kubernetes_api import serving
 
@@ -99,6 +99,16 @@ def test_an_earlier_release_gets_a_changed_default_only_by_choice(helm, upgrade,
     assert word in caught.value.observed and word in question_of_hook(rendered(helm, implicit))
     assert question_of_hook(upgrade(old, explicit, earlier_release=True)) == ""
     assert upgrade(implicit, implicit).keys() == rendered(helm, implicit).keys()
+
+
+def test_the_plain_manifests_close_only_new_pods_and_leave_the_choice_to_the_operator():
+    policy, brokers = (
+        yaml.safe_load((CONFIG / "kubernetes" / name).read_text()) for name in ("network-policy.yaml", "brokers-a.yaml")
+    )
+    selector = policy["spec"]["podSelector"]["matchLabels"]
+    assert "rackspan.io/defaults" in selector
+    assert selector.items() <= brokers["spec"]["template"]["metadata"]["labels"].items()
+    assert "rackspan.io/defaults" not in brokers["metadata"]["annotations"]
 
 
 def test_an_earlier_release_with_authentication_needs_no_choice(upgrade):

@@ -225,6 +225,11 @@ def test_example_names_this_build() -> None:
         assert set(re.findall(r"rackspan-strimzi:[\d.-]+", text)) == {kafka["image"]}
 
 
+def test_example_keeps_other_namespaces_from_a_listener_without_authentication() -> None:
+    [listener] = example()[0]["spec"]["kafka"]["listeners"]
+    assert listener["networkPolicyPeers"] == [{"podSelector": {}}]
+
+
 def test_example_uses_the_shipped_metrics_rules() -> None:
     metrics = example()[0]["spec"]["kafka"]["metricsConfig"]["valueFrom"]["configMapKeyRef"]
     assert (DIST / "config" / metrics["key"]).is_file()

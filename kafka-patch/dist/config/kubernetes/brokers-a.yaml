@@ -5,7 +5,7 @@ kind: StatefulSet
 metadata:
   name: kafka-a
   labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}
-  annotations: {rackspan.io/revision: "a7f109550127", rackspan.io/defaults: "6"}
+  annotations: {rackspan.io/revision: "a7f109550127"}
 spec:
   serviceName: kafka-brokers
   replicas: 2
@@ -15,7 +15,7 @@ spec:
   selector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker, zone: "zone-a"}}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker, zone: "zone-a"}
+      labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker, zone: "zone-a", rackspan.io/defaults: "6"}
       annotations:
         rackspan.io/settings: "3a47eb1c302b"  # changes with the ConfigMap kafka-node
     spec:

@@ -4,7 +4,8 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: kafka-brokers, labels: {app.kubernetes.io/name: kafka}}
 spec:
-  podSelector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker}}
+  # The last label leaves out pods of 4.3.1-5 and earlier, so that applying this file cuts off no running client.
+  podSelector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: broker, rackspan.io/defaults: "6"}}
   policyTypes: [Ingress]
   ingress:
     - ports: [{port: kafka}]

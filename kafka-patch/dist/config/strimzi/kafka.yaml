@@ -11,7 +11,11 @@ spec:
     image: rackspan-strimzi:4.3.1-6
     rack: {type: topology-label, topologyKey: topology.kubernetes.io/zone}
     listeners:  # any type other than internal needs `configuration: {publishNotReadyAddresses: true}`
-      - {name: plain, port: 9092, type: internal, tls: false}
+      - name: plain
+        port: 9092
+        type: internal
+        tls: false
+        networkPolicyPeers: [{podSelector: {}}]  # it has no authentication, so only this namespace may reach it
     config:
       min.insync.racks: 2  # becomes the cluster default at the first start; later, change it with kafka-configs.sh
       min.insync.replicas: 2

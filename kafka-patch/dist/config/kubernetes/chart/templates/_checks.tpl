@@ -53,7 +53,7 @@
 {{- $volumes := print (include "rackspan.claims" .own) " temporary logs logging client tls sasl" | splitList " " }}
 {{- range list .root.Values .own }}
   {{- range $name, $_ := .podLabels }}
-    {{- if has $name (list "app.kubernetes.io/name" "app.kubernetes.io/component" "zone") }}
+    {{- if has $name (list "app.kubernetes.io/name" "app.kubernetes.io/component" "zone" "rackspan.io/defaults") }}
       {{- fail (printf "podLabels has %s, by which the chart selects pods. Remove it." $name) }}
     {{- end }}
   {{- end }}

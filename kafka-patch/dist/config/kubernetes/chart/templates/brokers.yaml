@@ -18,7 +18,7 @@ spec:
   selector: {matchLabels: { {{- $labels -}} }}
   template:
     metadata:
-      labels: { {{- $labels }}{{ include "rackspan.podLabels" (list $.Values $.Values.brokers) -}} }
+      labels: { {{- $labels }}, rackspan.io/defaults: "6"{{ include "rackspan.podLabels" (list $.Values $.Values.brokers) -}} }
       {{- include "rackspan.nodeAnnotations" $ | nindent 6 }}
     spec:
       terminationGracePeriodSeconds: 420  # a broker waits up to 5 minutes for a controller, then flushes its logs

@@ -36,6 +36,7 @@ class RollerTest implements Roller.Kubernetes, Roller.Kafka {
     private final List<Integer> deleted = new ArrayList<>();
     private String clusterId = "known";
     private boolean budgetAllows = true;
+    private boolean wouldCloseBrokers;
 
     RollerTest() {
         NODES.forEach(id -> set(id, true, State.READY));
@@ -56,6 +57,14 @@ class RollerTest implements Roller.Kubernetes, Roller.Kafka {
     void waitsForAnUpdatedPodHoweverLongItTakes(State state) throws InterruptedException {
         set(1, false, state);
         assertEquals("Waiting for pod-1.", stepTwice());
+        assertNothingStopped();
+    }
+
+    @Test
+    void noBrokerIsClosedToOtherNamespacesBeforeTheOperatorAgrees() throws InterruptedException {
+        wouldCloseBrokers = true;
+        set(100, true, State.STARTING);
+        assertTrue(stepTwice().contains("kubectl annotate statefulset"));
         assertNothingStopped();
     }
 
@@ -235,7 +244,7 @@ class RollerTest implements Roller.Kubernetes, Roller.Kafka {
 
     @Override
     public Workload workload() {
-        return new Workload(revisions, List.copyOf(pods.values()));
+        return new Workload(revisions, List.copyOf(pods.values()), wouldCloseBrokers);
     }
 
     @Override

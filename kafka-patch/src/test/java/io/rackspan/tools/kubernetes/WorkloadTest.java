@@ -7,6 +7,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 import java.io.IOException;
 import java.util.List;
@@ -55,5 +57,16 @@ class WorkloadTest {
             new Pod("a-103", "", 103, false, false, State.ABSENT),
             new Pod("c-0", "y", 0, true, false, State.STARTING, Long.MAX_VALUE, true),
             new Pod("a-104", "", -1, false, false, State.ABSENT)), workload.pods());
+    }
+
+    @ParameterizedTest(name = "annotations {0}, labels of the pod {1}")
+    @CsvSource({"'','',true", "rackspan.io/defaults: '6','',false", "'',rackspan.io/defaults: '6',false"})
+    void onlyAnEarlierReleasesPodNeedsAChoice(String annotations, String labels, boolean asks) throws IOException {
+        Workload workload = Workload.of(YAML.readTree("""
+            items:
+            - metadata: {name: a, annotations: {%s}}
+              spec: {replicas: 2, template: {metadata: {labels: {rackspan.io/defaults: "6"}}}}
+            """.formatted(annotations)), YAML.readTree("items: [metadata: {name: a-0, labels: {" + labels + "}}]"));
+        assertEquals(asks, workload.wouldCloseBrokers());
     }
 }

@@ -102,6 +102,12 @@ public final class Roller {
             if (!kubernetes.hasClusterId()) {
                 return createClusterId(workload.pods());
             }
+            if (workload.wouldCloseBrokers()) {
+                return "Waiting for your choice, because a restarted broker admits only the namespaces in the "
+                    + "NetworkPolicy kafka-brokers. Add those of your clients there, and then run: kubectl annotate "
+                    + "statefulset -l app.kubernetes.io/component=broker,app.kubernetes.io/name=kafka "
+                    + Workload.DEFAULTS + "=6";
+            }
             return stalled.isEmpty() ? restartNext(workload.pods()) : repair(stalled, workload.pods());
         } catch (IOException e) {
             idleSinceMs.clear();

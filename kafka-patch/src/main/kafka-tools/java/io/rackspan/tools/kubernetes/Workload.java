@@ -16,8 +16,12 @@ import java.util.TreeMap;
  * The StatefulSets of a cluster, and the pods that they have or should have.
  *
  * @param revisions the chart's revision of each StatefulSet by name; empty until Kubernetes has processed its change
+ * @param wouldCloseBrokers true if a restart would put a broker behind the NetworkPolicy, and nobody has agreed to that
  */
-record Workload(Map<String, String> revisions, List<Pod> pods) {
+record Workload(Map<String, String> revisions, List<Pod> pods, boolean wouldCloseBrokers) {
+
+    /** The label of the pods that the NetworkPolicy covers. As a StatefulSet's annotation, it is the agreement. */
+    static final String DEFAULTS = "rackspan.io/defaults";
 
     /** Reads the lists that the Kubernetes API returns. */
     static Workload of(JsonNode statefulSets, JsonNode podList) {
@@ -25,14 +29,19 @@ record Workload(Map<String, String> revisions, List<Pod> pods) {
         podList.path("items").forEach(pod -> existing.put(pod.at("/metadata/name").asText(), pod));
         Map<String, String> revisions = new TreeMap<>();
         List<Pod> pods = new ArrayList<>();
+        boolean wouldCloseBrokers = false;
         for (JsonNode set : statefulSets.path("items")) {
             String name = set.at("/metadata/name").asText();
             JsonNode metadata = set.path("metadata");
             boolean isObserved = set.at("/status/observedGeneration").asLong() >= metadata.path("generation").asLong();
             revisions.put(name, isObserved ? metadata.path("annotations").path("rackspan.io/revision").asText() : "");
+            boolean isUndecided =
+                set.at("/spec/template/metadata/labels").has(DEFAULTS) && !metadata.path("annotations").has(DEFAULTS);
             int first = set.at("/spec/ordinals/start").asInt();
             for (int id = first; id < first + set.at("/spec/replicas").asInt(); id++) {
-                pods.add(pod(set, name + "-" + id, id, existing.remove(name + "-" + id)));
+                JsonNode pod = existing.remove(name + "-" + id);
+                wouldCloseBrokers |= isUndecided && pod != null && !pod.at("/metadata/labels").has(DEFAULTS);
+                pods.add(pod(set, name + "-" + id, id, pod));
             }
         }
         // A pod that was scaled away counts until it is gone, because its replicas are about to leave their ISRs.
@@ -41,7 +50,7 @@ record Workload(Map<String, String> revisions, List<Pod> pods) {
                 pods.add(new Pod(name, "", -1, false, false, State.ABSENT));
             }
         });
-        return new Workload(revisions, pods);
+        return new Workload(revisions, pods, wouldCloseBrokers);
     }
 
     private static Pod pod(JsonNode set, String name, int id, JsonNode pod) {
