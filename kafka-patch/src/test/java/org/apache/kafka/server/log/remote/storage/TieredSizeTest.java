@@ -150,6 +150,19 @@ final class TieredSizeTest {
         assertEquals(List.of(), expire(8));
     }
 
+    @ParameterizedTest
+    @CsvSource({"10,0", "7,9"})
+    void recordsThatTwoLeadersHaveUploadedCountOnce(int room, long start) throws Exception {
+        write(3);
+        uploadUpTo(8);
+        log.updateHighestOffsetInRemoteStorage(23);
+        int twoSegments = 2 * remote.get(0).segmentSizeInBytes();
+        remote.add(5, new RemoteLogSegmentMetadata(RemoteLogSegmentId.generateNew(PARTITION), 13, 18,
+            time.milliseconds(), 2, time.milliseconds(), twoSegments, Optional.empty(),
+            RemoteLogSegmentState.COPY_SEGMENT_FINISHED, Map.of(0, 13L)));
+        assertEquals(start == 0 ? List.of() : List.of(start), expire(room));
+    }
+
     /** It is no part of this log, but makes the first estimate exceed the retention. */
     private RemoteLogSegmentMetadata leftOverOfAnotherLeader() {
         return new RemoteLogSegmentMetadata(RemoteLogSegmentId.generateNew(PARTITION), 0, 2, time.milliseconds(), 2,
