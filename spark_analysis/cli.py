@@ -118,7 +118,9 @@ def _add_grouping(report: argparse.ArgumentParser) -> None:
     group.add_argument("--repeats", help="results that repeat one set-up; their median is shown", **each)
     group.add_argument("--parallel", help="results of clients that ran at once; their throughput is added", **each)
     group.add_argument("--baseline", help="the set-up that the others are compared with; default: the first", **each)
-    group.add_argument("--separate", action="store_true", help="do not guess repeats from the files' names")
+    group.add_argument(
+        "--separate", action="store_true", help="the results are different set-ups, whatever their names"
+    )
     group.add_argument(
         "--relative-to", type=Path, default=Path(), metavar="FOLDER", help="start of relative patterns; default: ."
     )

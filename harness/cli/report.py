@@ -30,6 +30,7 @@ from harness.distribution.build import fetch_object_store
 OBJECT_STORES = ("s3a://", "s3://")
 PAGE, TABLES, COUNTS = "report.html", "report.md", "counts"
 _ERROR = re.compile(r"^(.*)\n  observed: (.*)\n  do: +(.*)$", re.MULTILINE)
+_LARGEST = 8 << 20  # bytes of a manifest or a document
 _PANEL = "Summaries of other tools"
 BEGIN, END = "<!-- report -->", "<!-- end -->"
 
@@ -99,7 +100,7 @@ def report(
         _pattern(
             "Results that repeat one set-up, whose median is shown: a file, a folder or a quoted glob such as "
             "'after-*.txt'. Each value of a {} in it forms another set-up.",
-            "guessed from the names",
+            "none",
         ),
     ] = None,
     parallel: Annotated[
@@ -114,7 +115,10 @@ def report(
         list[str] | None, _pattern("A result of the set-up that the others of its tool are compared with.", "the first")
     ] = None,
     separate: Annotated[
-        bool, typer.Option("--separate", help="Do not guess repeats from the files' names.", rich_help_panel=_PANEL)
+        bool,
+        typer.Option(
+            "--separate", help="The results are different set-ups, whatever their names.", rich_help_panel=_PANEL
+        ),
     ] = False,
 ) -> None:
     """Write an HTML report from run folders: rejected and acknowledged records, latency and outages."""
@@ -182,10 +186,13 @@ def prepare_object_store(runs: Sequence[str], progress: Progress) -> None:
 def frame_of(document: Path) -> tuple[str, str]:
     """A document's text before and after the place of a report. Raises RackspanError (exit code 2)."""
     try:
-        text = document.read_text(encoding="utf-8")
-    except (OSError, UnicodeDecodeError) as e:
+        with document.open(encoding="utf-8") as file:
+            text = file.read(_LARGEST + 1)
+        if len(text) > _LARGEST:
+            raise ValueError(f"it is larger than {_LARGEST >> 20} MiB, which is the limit")
+    except (OSError, ValueError) as e:
         raise usage_error(f"cannot read {document}", observed=str(e), do="pass a Markdown file") from e
-    frame = re.fullmatch(f"(.*^{BEGIN}\n).*?(^{END}$.*)", text, flags=re.MULTILINE | re.DOTALL)
+    frame = re.fullmatch(f"((?>.*?^{BEGIN}\n)).*?(^{END}$.*)", text, flags=re.MULTILINE | re.DOTALL)
     if not frame or text.count(BEGIN) > 1:
         observed = f"{text.count(BEGIN)} occurrence(s) of {BEGIN}" + ("" if frame else f" and no {END} after it")
         raise usage_error(
@@ -249,8 +256,8 @@ def newest(folder: Path) -> list[Path]:
 
 def _manifest(path: Path) -> dict[str, Any]:
     """The manifest of a run; empty if it cannot be read, which the analysis reports."""
-    with suppress(OSError, ValueError, TypeError, AttributeError):
-        manifest: dict[str, Any] = json.loads(path.read_text(encoding="utf-8"))
+    with suppress(OSError, ValueError, TypeError, AttributeError, RecursionError), path.open("rb") as file:
+        manifest: dict[str, Any] = json.loads(file.read(_LARGEST))
         _campaign(manifest)
         return manifest
     return {}

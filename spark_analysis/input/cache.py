@@ -20,7 +20,7 @@ from pyspark.sql import DataFrame
 
 from spark_analysis import own_files
 from spark_analysis.atomic_files import locked, new_aside, take_place
-from spark_analysis.input import programs, schemas
+from spark_analysis.input import limits, programs, schemas
 from spark_analysis.input.folders import Folder
 from spark_analysis.input.kept_counts import FOLDER, Counts, folder_of, write_run
 from spark_analysis.locations import Location, below, files, sha256, spark_url
@@ -58,7 +58,7 @@ class Cache:
         if not where.exists():
             return None
         try:
-            index = json.loads((where / "entry.json").read_text(encoding="utf-8"))
+            index = limits.parsed(limits.text(where / "entry.json", limits.INDEX_MIB))
             if index["key"] != key:
                 return None
             wrong = [name for name, digest in index["files"].items() if sha256(where / name) != digest]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import hashlib
-import json
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -14,7 +13,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 from spark_analysis.errors import ENVIRONMENT, AnalysisError
-from spark_analysis.input import schemas
+from spark_analysis.input import limits, schemas
 from spark_analysis.input.expected_tables import expected_tables
 from spark_analysis.input.older_versions import upgraded
 from spark_analysis.locations import Location, below, files, fingerprint, parquet
@@ -206,20 +205,24 @@ def clock_went_back(path: Location, observed: str) -> AnalysisError:
 
 def _json(path: Location) -> Any:
     try:
-        return json.loads(path.read_text(encoding="utf-8"))
+        return limits.parsed(limits.text(path, limits.INDEX_MIB))
     except (OSError, ValueError) as e:
         raise _not_a_run(path, e) from e
 
 
 def _lines(path: Location) -> list[Any]:
     try:
-        lines = path.read_text(encoding="utf-8").splitlines()
+        text = limits.text(path, limits.DATA_MIB)
+        if text.count("\n") > limits.MOST_EVENTS:
+            raise limits.BeyondLimit(f"it has more than {limits.MOST_EVENTS:,} lines, which is the limit")
     except (OSError, ValueError) as e:
         raise _not_a_run(path, e) from e
     rows = []
-    for line in lines:
+    for line in text.split("\n"):
         try:
-            rows.append(json.loads(line))
+            rows.append(limits.parsed(line))
+        except limits.BeyondLimit as e:
+            raise _not_a_run(path, e) from e
         except ValueError:
             # Only the last line can be cut short, by a crash of the writer; whatever follows a broken line is unknown.
             break
@@ -227,9 +230,10 @@ def _lines(path: Location) -> list[Any]:
 
 
 def _not_a_run(file: Location, e: Exception) -> AnalysisError:
+    is_beyond = isinstance(e, limits.BeyondLimit)
     return AnalysisError(
-        f"{file.parent} is not a run folder",
+        f"{file.parent} {'cannot be read' if is_beyond else 'is not a run folder'}",
         observed=f"{file.name}: {e}",
-        do="pass a run folder",
+        do="copy the run folder again, or split the run into shorter ones" if is_beyond else "pass a run folder",
         code=ENVIRONMENT,
     )

@@ -22,8 +22,8 @@ import pyarrow.parquet as pq
 from spark_analysis import own_files
 from spark_analysis.atomic_files import folder_aside
 from spark_analysis.errors import ENVIRONMENT, FAILED, USAGE, AnalysisError
-from spark_analysis.input import programs
-from spark_analysis.locations import Location, copy_file, copy_files, files, parquet
+from spark_analysis.input import limits, programs
+from spark_analysis.locations import Location, copy_file, copy_files, files, parquet, sha256
 
 FOLDER, INDEX = "counts", "counts.json"
 VERSION = 1
@@ -78,9 +78,20 @@ def write_run(folder: Location, counts: Counts) -> None:
 
 
 def read_run(folder: Location) -> RunCounts:
-    """The counts of one run."""
-    facts = json.loads(gzip.decompress((folder / _FACTS).read_bytes()))
-    return RunCounts(facts, {file.stem: _floats(pq.read_table(**parquet(file))) for file in files(folder, "*.parquet")})
+    """The counts of one run. Raises AnalysisError (exit code 4) if they are beyond the limits."""
+    try:
+        facts = limits.parsed(limits.text(folder / _FACTS, limits.DATA_MIB))
+    except limits.BeyondLimit as e:
+        raise _beyond(folder / _FACTS, str(e)) from e
+    tables = files(folder, "*.parquet")
+    if sum(pq.ParquetFile(**parquet(file)).metadata.num_rows for file in tables) > limits.MOST_ROWS:
+        raise _beyond(folder, f"its tables have more than {limits.MOST_ROWS:,} rows, which is the limit")
+    return RunCounts(facts, {file.stem: _floats(pq.read_table(**parquet(file))) for file in tables})
+
+
+def _beyond(place: Location, observed: str) -> AnalysisError:
+    do = "copy the counts again from their source, or split the run into shorter ones"
+    return AnalysisError(f"{place} cannot be read", observed=observed, do=do, code=ENVIRONMENT)
 
 
 def write(out: Location, runs: Mapping[str, Location], made: Mapping[str, Any]) -> None:
@@ -143,7 +154,9 @@ def read(folder: Location) -> Kept:
 
 def _index(folder: Location) -> dict[str, Any]:
     try:
-        text = (folder / INDEX).read_text(encoding="utf-8")
+        text = limits.text(folder / INDEX, limits.INDEX_MIB)
+    except limits.BeyondLimit as e:
+        raise _beyond(folder / INDEX, str(e)) from e
     except (OSError, UnicodeDecodeError) as e:
         raise AnalysisError(
             f"{folder} contains no report counts",
@@ -152,7 +165,7 @@ def _index(folder: Location) -> dict[str, Any]:
             code=USAGE,
         ) from e
     try:
-        index = json.loads(text)
+        index = limits.parsed(text)
     except ValueError as e:
         raise _damaged(folder / INDEX, f"{len(text)} characters; {e}") from e
     if not isinstance(index, dict) or not isinstance(index.get("version"), int):
@@ -166,12 +179,11 @@ def _why(e: Exception) -> str:
 
 def _check(file: Location, digest: str) -> None:
     try:
-        data = file.read_bytes()
+        found = sha256(file)
     except OSError as e:
         raise _damaged(file, _why(e)) from e
-    if _digest(data) != digest:
-        found = f"{len(data)} bytes with the digest {_digest(data)[:12]}, written with {digest[:12]}"
-        raise _damaged(file, found)
+    if found != digest:
+        raise _damaged(file, f"{file.stat().st_size} bytes with the digest {found[:12]}, written with {digest[:12]}")
 
 
 def _damaged(file: Location, observed: str) -> AnalysisError:

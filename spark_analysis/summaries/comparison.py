@@ -9,8 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from spark_analysis.locations import Location
-from spark_analysis.summaries import doubts, files, grouping, headline, selection
-from spark_analysis.summaries.perf_test import FAILED_RECORDS
+from spark_analysis.summaries import doubts, failed_sends, files, grouping, headline, selection, similar_names
 from spark_analysis.summaries.repeats import Setup
 from spark_analysis.summaries.selection import Choices
 from spark_analysis.summaries.summary import (
@@ -48,7 +47,8 @@ _NO_PERCENTILES = "Percentiles of rdkafka_performance. With -l it prints only an
 _LIMITS_OF_TOOL = {
     E2E_LATENCY: (
         f"Throughput, or latency under load. {E2E_LATENCY} sends one record at a time, and waits until it has read it.",
-        f"Differences of percentiles below 1 ms. {E2E_LATENCY} rounds them down to whole milliseconds.",
+        f"Differences of percentiles below 1 ms. {E2E_LATENCY} rounds them down to whole milliseconds, so their "
+        "ratios are ranges.",
     ),
     RDKAFKA_PRODUCER: (_NO_PERCENTILES, "The latency of a producer of rdkafka_performance without both -l and -u."),
     RDKAFKA_CONSUMER: (
@@ -57,11 +57,11 @@ _LIMITS_OF_TOOL = {
         "End-to-end latency more precise than the clocks of the producers' and consumers' machines.",
     ),
     PERF_TEST: (
-        f"The effect of errors, because {PERF_TEST} does not print its version. {FAILED_RECORDS}",
+        f"The effect of errors, because {PERF_TEST} does not print its version. {failed_sends.EFFECT}",
         f"The full effect of a stall. {PERF_TEST} times a record from its actual send, not from its scheduled time. "
         "With --throughput -1, its latency is mostly time spent in the producer's buffer.",
-        f"Differences below 1 ms. {PERF_TEST} measures whole milliseconds, and computes percentiles from a sample of "
-        "the records in runs of a million or more.",
+        f"Differences below 1 ms. {PERF_TEST} measures whole milliseconds, so the ratios of percentiles and "
+        "maxima are ranges. It computes percentiles from a sample of the records in runs of a million or more.",
     ),
     CONSUMER_PERF_TEST: (
         f"The latency of records. {CONSUMER_PERF_TEST} measures only throughput.",
@@ -107,10 +107,12 @@ def build(
     pairs = [(setup.typical, baseline.typical) for setup, baseline in arranged.pairs]
     compared = {run.tool for run, _ in pairs}
     alone = [setup.typical for setup in arranged.setups if setup.typical.tool not in compared]
-    warnings = [*arranged.warnings, *notes, *doubts.of_grouping(arranged, runs, choices.guesses)]
+    warnings = [*arranged.warnings, *notes, *(() if choices.has_grouping else similar_names.warnings(runs))]
+    warnings += doubts.of_grouping(arranged, runs)
     warnings += [f"{run.name}: {text}" for run in runs for text in _warnings(run)]
     warnings += doubts.of_record_sizes(runs)
     if ignored:
+        ignored = sorted(ignored, key=lambda name: not name.endswith(")"))  # those with a reason are named first
         warnings.append(f"{len(ignored)} file(s) or folder(s) were ignored: {listed(ignored)}.")
     if len(arranged.baselines) > 1:
         warnings.append("The tools measure differently, so runs of different tools have no ratio.")
@@ -126,7 +128,7 @@ def build(
         "ignored": list(ignored),
         "cannot_show": list(dict.fromkeys(limits)),
         "summaries": list(map(_figures, runs)),
-        "sources": [{key: each[key] for key in ("name", *_SOURCE)} for each in map(asdict, runs)],
+        "sources": list(map(_source, runs)),
         "parallel": list(map(_figures, parallel)),
         "setups": [_setup(setup, arranged.baselines[setup.typical.tool]) for setup in arranged.setups],
         "ratios": [_ratios(*pair) for pair in pairs],
@@ -134,7 +136,11 @@ def build(
 
 
 def _figures(run: Summary) -> dict[str, Any]:
-    return {key: value for key, value in asdict(run).items() if key not in _SOURCE}
+    return {key: value for key, value in vars(run).items() if key not in _SOURCE}
+
+
+def _source(run: Summary) -> dict[str, Any]:
+    return {"name": run.name, "file": run.file, "line": run.line, "period": run.period and asdict(run.period)}
 
 
 def _setup(setup: Setup, baseline: Setup) -> dict[str, Any]:
@@ -149,7 +155,6 @@ def _setup(setup: Setup, baseline: Setup) -> dict[str, Any]:
         "name": typical.name,
         "tool": typical.tool,
         "is_baseline": setup is baseline,
-        "is_guessed": setup.is_guessed,
         "records_per_s": typical.records_per_s,
         "range_records_per_s": [min(rates), max(rates)] if rates else None,
         "runs": [run.name for run in setup.runs],
@@ -169,7 +174,10 @@ def _ratio(above: float | None, below: float | None) -> float | None:
 
 
 def _ratios(run: Summary, baseline: Summary) -> dict[str, Any]:
-    """A latency of parallel clients that is known only as a range has a range of ratios, and no single ratio."""
+    """A latency of parallel clients, or one in whole milliseconds, has a range of ratios and no single ratio.
+
+    The range has no upper end, None, if the baseline's latency may be 0.
+    """
     found: dict[str, Any] = {
         "name": run.name,
         "tool": run.tool,
@@ -180,10 +188,10 @@ def _ratios(run: Summary, baseline: Summary) -> dict[str, Any]:
     for key, end_to_end in (("latency", False), ("end_to_end", True)):
         found[key], found[f"range_{key}"] = dict.fromkeys(MEASURES), {}
         for name in MEASURES:
-            above, below = (each.bounds(name, end_to_end) or (None, None) for each in (run, baseline))
+            above, below = (each.true_bounds(name, end_to_end) or (None, None) for each in (run, baseline))
             low, high = _ratio(above[0], below[1]), _ratio(above[1], below[0])
-            if low and high:
-                found[key][name], found[f"range_{key}"][name] = high if low == high else None, [low, high]
+            if low or high:
+                found[key][name], found[f"range_{key}"][name] = high if low == high else None, [low or 0, high]
     return found
 
 
@@ -192,6 +200,11 @@ def _warnings(run: Summary) -> list[str]:
         nothing = "No latency was measured, because no record was acknowledged."
         return ["No record was read." if run.is_consumer else nothing, *run.warnings]
     found = list(run.warnings)
+    if (counted := (run.records or 0) + run.warm_up_records) < (run.requested_records or 0):
+        found.append(
+            f"The total counts {counted:,} of the {run.requested_records:,} records of --num-records, so the others "
+            "failed or were not sent. They are not part of the latencies."
+        )
     tails = {name: one_in for name, one_in in _TAILS.items() if name in run.latency_ms}
     if run.records and (thin := [name for name, one_in in tails.items() if run.records < one_in * _ENOUGH_BEYOND]):
         found.append(f"{run.records:,} records are too few for a stable {thin[0]}.")

@@ -33,7 +33,9 @@ _FIGURES = re.compile(r"[.,\u066b]\d{4}[,;] ?\d{1,20}[.,\u066b]\d")  # two decim
 _FIGURES_IN_ROW = 2
 _DATE = re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d:\d{3}(?:[,;]|$)")  # the default format
 _TIMEOUT = re.compile(r"Exiting before consuming the expected number of \w+: timeout \((\d{1,19}) ms\)")
-_METRIC = re.compile(rf"consumer-[a-z-]+-metrics:([a-z-]+):\{{client-id=[^,}}]*\}} *: ({_DECIMAL})")
+_METRIC = re.compile(
+    rf"consumer-[a-z-]{{1,40}}-metrics:([a-z-]{{1,60}}):\{{client-id=[^,}}]{{0,300}}\}} ?: ({_DECIMAL})"
+)
 _METRICS = {
     "fetch-latency-avg": "average fetch latency, ms",
     "fetch-latency-max": "maximum fetch latency, ms",
@@ -45,6 +47,7 @@ _DO = (
     f"let {CONSUMER_PERF_TEST} finish, and save its output unchanged; --show-detailed-stats prints no row for a run "
     "that is shorter than --reporting-interval"
 )
+_MOST_AT_ONCE = 32  # consumers whose intervals are told apart
 _LONG_JOIN = 0.1  # share of a run
 
 
@@ -88,15 +91,15 @@ def resembles(text: str) -> bool:
 
 def parse(name: str, lines: Sequence[Line]) -> Reading:
     """The runs that have a row. Raises AnalysisError for a header with other columns."""
-    found, runs = Reading(_DO), [_Run()]
+    found, runs, is_interleaved = Reading(_DO), [_Run()], False
     for line in _in_standard_order(name, lines):
         if _COLUMNS[0] in line.text:
             runs.append(_Run(line.number))
         elif row := _row(line.text):
-            if not runs[-1].continues_with(row):
-                runs.append(_Run())
-            runs[-1].rows.append(row)
-            runs[-1].last = line
+            own = _run_of(row, runs)
+            is_interleaved |= own is not runs[-1]
+            own.rows.append(row)
+            own.last = line
             if ", " in line.text and len(_FIGURES.findall(line.text)) > _FIGURES_IN_ROW:
                 found.damaged.append(line)  # it starts with the rest of another row
         elif timeout := _TIMEOUT.search(line.text):
@@ -107,12 +110,17 @@ def parse(name: str, lines: Sequence[Line]) -> Reading:
         elif "-metrics:" in line.text:
             if (metric := _METRIC.search(line.text)) and metric[1] in _METRICS and math.isfinite(decimal(metric[2])):
                 runs[-1].details[_METRICS[metric[1]]] = number(decimal(metric[2]))
-        elif resembles(line.text):
+        elif line.is_marked and resembles(line.text):
             found.damaged.append(line)
     found.runs = [_summary(name, run, run.last) for run in runs if run.last]
     empty = [str(run.header) for run in runs if run.header and not run.rows]
     headerless = sum(not run.header for run in runs if run.rows)
-    if empty and headerless >= len(empty) and runs[-1].rows and not runs[0].rows:
+    if is_interleaved:
+        found.is_mixed = True
+        found.problems.append(
+            "The intervals of several consumers that ran in parallel are mixed, and were told apart by their counters."
+        )
+    elif empty and headerless >= len(empty) and runs[-1].rows and not runs[0].rows:
         found.is_mixed = True
         found.problems.append(
             f"The header in line {empty[0]} is followed by another, so several consumers may have run in parallel."
@@ -123,6 +131,24 @@ def parse(name: str, lines: Sequence[Line]) -> Reading:
             f"{listed(empty)}."
         )
     return found
+
+
+def _run_of(row: _Row, runs: list[_Run]) -> _Run:
+    """The run whose counter an interval continues; otherwise the last run, or a new one, which is appended."""
+    if row.is_interval:
+        recent = [run for run in runs[-_MOST_AT_ONCE:] if run.rows and run.rows[-1].is_interval]
+        errors = [abs(row.records - run.rows[-1].records - row.records_per_s * row.seconds) for run in recent]
+        is_first = abs(row.records - row.records_per_s * row.seconds) <= min(errors, default=math.inf)
+        if is_first and row.agrees(row.records):
+            runs += [_Run()] if runs[-1].rows else []
+            return runs[-1]
+        if recent:
+            best = recent[len(errors) - 1 - errors[::-1].index(min(errors))]  # the latest of equal ones
+            if row.agrees(row.records - best.rows[-1].records):
+                return best
+    if not runs[-1].continues_with(row):
+        runs.append(_Run())
+    return runs[-1]
 
 
 def _cells(line: str, separator: str) -> list[str]:

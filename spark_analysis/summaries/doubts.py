@@ -2,22 +2,14 @@
 
 from __future__ import annotations
 
-import re
-import shlex
 from collections.abc import Iterator, Sequence
-from itertools import combinations
 
-from spark_analysis.summaries import e2e_latency, selection
+from spark_analysis.summaries import e2e_latency
 from spark_analysis.summaries.grouping import Grouping
 from spark_analysis.summaries.parallel import Repeat, alone
 from spark_analysis.summaries.repeats import WORKLOAD, Setup, differing_settings
-from spark_analysis.summaries.summary import CONSUMER_PERF_TEST, PERF_TEST, RECORD_SIZE, Summary, listed, number
+from spark_analysis.summaries.summary import CONSUMER_PERF_TEST, PERF_TEST, RECORD_SIZE, Period, Summary, listed, number
 
-_CLIENT = re.compile(
-    r"(?<![a-z])(producer|consumer|client|worker|instance|process|thread|pod|host|node|vm|[pc](?=\d))"
-    r"(?:([-_.]?)\d+|([-_])[a-z])(?![a-z\d])",
-    re.IGNORECASE,
-)
 _LOAD = (*WORKLOAD, e2e_latency.RECORDS, "reporting intervals", "warm-up records left out", "--throughput")
 _SAME = 1.1  # the largest ratio of two figures of the same load
 _SAME_DURATION = 1.25
@@ -25,32 +17,13 @@ _FAR_RATE, _FAR_LATENCY = 1.5, 2.0
 _OVERLAP = 0.1  # share of the shorter run
 
 
-def of_grouping(grouping: Grouping, runs: Sequence[Summary], is_guessed: bool) -> list[str]:
+def of_grouping(grouping: Grouping, runs: Sequence[Summary]) -> list[str]:
     """The warnings about the set-ups, and about their comparison."""
-    found = [*(_named_like_clients(runs) if is_guessed else ()), *_simultaneous(grouping.setups), *_copies(runs)]
+    found = [*_simultaneous(grouping.setups), *_copies(runs)]
     for setup in grouping.setups:
         found += [text for repeat in setup.repeats if repeat.runs[1:] for text in _of_parallel(repeat)]
         found += _of_repeats(setup) if setup.repeats[1:] else ()
     return found + [text for setup, baseline in grouping.pairs for text in _of_pair(setup, baseline)]
-
-
-def _total(runs: Sequence[Summary]) -> str:
-    total = sum(run.records_per_s or 0 for run in runs)
-    return f" to add their throughput ({number(total)} records/s)" if total else ""
-
-
-def _named_like_clients(runs: Sequence[Summary]) -> Iterator[str]:
-    alike: dict[tuple[str, str], list[Summary]] = {}
-    common = selection.common_folder(runs)
-    for run in runs:
-        name = selection.full_name(run).removeprefix(common)
-        alike.setdefault((_CLIENT.sub(r"\1\2\3*", name), run.tool), []).append(run)
-    for (pattern, _), group in alike.items():
-        if group[1:] and "*" in pattern and pattern.isprintable():
-            yield (
-                f"{listed([run.name for run in group])} are named like clients. If they ran in parallel, pass "
-                f"--parallel {shlex.quote(pattern)}{_total(group)}."
-            )
 
 
 def _overlap(one: Summary, other: Summary) -> bool | None:
@@ -61,18 +34,38 @@ def _overlap(one: Summary, other: Summary) -> bool | None:
     return min(a.end, b.end) - max(a.start, b.start) > _OVERLAP * min(a.end - a.start, b.end - b.start)
 
 
+def _by_start(runs: Sequence[Summary]) -> list[tuple[Period, Summary]]:
+    timed = [(run.period, run) for run in runs if run.period]
+    return sorted(timed, key=lambda each: (each[1].tool, each[0].clock, each[0].start))
+
+
 def _simultaneous(setups: Sequence[Setup]) -> Iterator[str]:
     """Runs of one tool whose times overlap, although they are not in one parallel group."""
-    timed = [(run, repeat) for setup in setups for repeat in setup.repeats for run in repeat.runs if run.period]
-    while timed:
-        first, own = timed.pop(0)
-        others = [run for run, repeat in timed if repeat is not own and run.tool == first.tool and _overlap(first, run)]
-        timed = [(run, repeat) for run, repeat in timed if not any(run is other for other in others)]
-        if group := [first, *others] if others else []:
+    repeats = {id(run): id(repeat) for setup in setups for repeat in setup.repeats for run in repeat.runs}
+    groups: list[list[Summary]] = []
+    for _, run in _by_start([run for setup in setups for run in setup.runs]):
+        if groups and groups[-1][0].tool == run.tool and _overlap(groups[-1][0], run):
+            groups[-1].append(run)
+        else:
+            groups.append([run])
+    for group in groups:
+        if len({repeats[id(run)] for run in group}) > 1:
             yield (
-                f"The time stamps of {listed([run.name for run in group])} overlap, so they probably ran in parallel. "
-                f"Pass them to --parallel{_total(group)}."
+                f"The time stamps of {listed(sorted(run.name for run in group))} overlap, so they probably ran in "
+                "parallel. Pass them to --parallel."
             )
+
+
+def _apart(runs: Sequence[Summary]) -> tuple[Summary, Summary] | None:
+    """Two runs whose times do not overlap."""
+    first_to_end: dict[str, tuple[float, Summary]] = {}
+    for period, run in _by_start(runs):
+        end, earlier = first_to_end.setdefault(period.clock, (period.end, run))
+        if earlier is not run and not _overlap(earlier, run):
+            return earlier, run
+        if period.end < end:
+            first_to_end[period.clock] = period.end, run
+    return None
 
 
 def _copies(runs: Sequence[Summary]) -> Iterator[str]:
@@ -87,7 +80,7 @@ def _copies(runs: Sequence[Summary]) -> Iterator[str]:
 def _of_parallel(repeat: Repeat) -> Iterator[str]:
     name, runs = repeat.total.name, repeat.runs
     durations = [run.records / run.records_per_s for run in runs if run.records and run.records_per_s]
-    if apart := next(((a, b) for a, b in combinations(runs, 2) if _overlap(a, b) is False), None):
+    if apart := _apart(runs):
         yield (
             f"{name}: The time stamps of {apart[0].name} and {apart[1].name} do not overlap. Unless their clocks "
             "differ, they did not run in parallel, and the sum of their rates was never reached."
@@ -104,15 +97,8 @@ def _of_parallel(repeat: Repeat) -> Iterator[str]:
 
 def _of_repeats(setup: Setup) -> Iterator[str]:
     name, totals = setup.typical.name, [repeat.total for repeat in setup.repeats]
-    advice = " Pass --separate if they are different set-ups." if setup.is_guessed else ""
     if unlike := _unlike_among(setup.repeats):
-        yield f"{name}: The repeats differ in {unlike}.{advice}"
-    ids = list(dict.fromkeys(run.client_id for run in setup.runs if run.client_id))
-    if setup.is_guessed and ids[1:]:
-        yield (
-            f"{name}: The client ids differ ({listed(ids)}). If these clients ran in parallel, pass "
-            f"--parallel{_total(setup.runs)}."
-        )
+        yield f"{name}: The repeats differ in {unlike}."
     far = []
     rates = [run.records_per_s for run in totals if run.records_per_s]
     if rates and max(rates) > _FAR_RATE * min(rates):
@@ -122,7 +108,7 @@ def _of_repeats(setup: Setup) -> Iterator[str]:
         if values and max(values) > max(_FAR_LATENCY * min(values), min(values) + 1):
             far.append(f"{measure} latency {number(min(values))} to {number(max(values))} ms")
     if far:
-        yield f"{name}: The results are far apart for repeats of one set-up ({'; '.join(far)}).{advice}"
+        yield f"{name}: The results are far apart for repeats of one set-up ({'; '.join(far)})."
 
 
 def _of_pair(setup: Setup, baseline: Setup) -> Iterator[str]:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from itertools import takewhile
 
 from spark_analysis.summaries.lines import DECIMAL, Line, Reading, decimal, may_match
-from spark_analysis.summaries.summary import E2E_LATENCY, Summary, number
+from spark_analysis.summaries.summary import E2E_LATENCY, Summary, listed, number
 
 RECORDS = "record count"
 _STEP = 1000
@@ -17,6 +18,7 @@ _RESEMBLES = re.compile(
     r"Avg latency:(?: ?(?:\d|NaN)|$)|Percentiles:(?: 5|$)|(?:50|99|99[.,]9)th ?= ?\d", re.IGNORECASE
 )
 _DO = f"let {E2E_LATENCY} finish, and save all of its output unchanged"
+_MOST_AT_ONCE = 100  # runs
 _NOTICEABLE = 0.1  # share of the average
 
 
@@ -47,10 +49,7 @@ def parse(name: str, lines: Sequence[Line]) -> Reading:
                 found.runs.append(waiting[-1])
                 samples = []
             if waiting[-1] is not found.runs[-1]:
-                found.problems.append(
-                    f"The percentiles in line {line.number} do not follow their average, so several runs in parallel "
-                    "may have exchanged their averages."
-                )
+                _leave_out_averages(found, waiting[-1], line)
             waiting.pop().end_to_end_ms |= zip(("p50", "p99", "p99.9"), map(float, percentiles.groups()), strict=True)
         elif percentiles or _resembles_total(_AVERAGE.sub("", line.text, count=1)):
             found.damaged.append(line)
@@ -62,6 +61,18 @@ def parse(name: str, lines: Sequence[Line]) -> Reading:
     if samples:
         found.problems.append(f"The run that starts at line {samples[0][0]} has no total, and is left out.")
     return found
+
+
+def _leave_out_averages(found: Reading, first: Summary, line: Line) -> None:
+    """From the first run on, nothing shows which average belongs to which percentiles."""
+    runs = list(takewhile(lambda run: (run.line or 0) >= (first.line or 0), reversed(found.runs[-_MOST_AT_ONCE:])))
+    averages = [number(run.end_to_end_ms.pop("average")) for run in runs if "average" in run.end_to_end_ms]
+    found.is_mixed = True
+    if averages:
+        found.problems.append(
+            f"The percentiles in line {line.number} do not follow their average, so several runs in parallel may have "
+            f"exchanged their averages. These are left out: {listed(averages[::-1])} ms."
+        )
 
 
 def _ascend(percentiles: re.Match[str]) -> bool:

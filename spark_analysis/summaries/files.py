@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
-import codecs
 import os
+from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
+import webencodings
+
 from spark_analysis import own_files
 from spark_analysis.errors import USAGE, AnalysisError
 from spark_analysis.locations import Location
-from spark_analysis.summaries import formats, repeats
-from spark_analysis.summaries.summary import Summary, printable, unreadable
+from spark_analysis.summaries import failed_sends, formats
+from spark_analysis.summaries.lines import SHORTEN
+from spark_analysis.summaries.summary import Summary, printable, require_few, unreadable
 
 LARGEST_BYTES = 64 << 20
 # Notes and scripts, in which a part of a result is no reason to fail.
@@ -33,7 +36,7 @@ def summary_files(places: Sequence[Location], ignored: list[str] | None = None) 
     if len(local) == len(places):
         return local if files else []
     if summary := next((path for path in files if _is_summary(path)), None):
-        folder = next(str(place) for place in places if place not in local)
+        folder = next(str(place) for place in places if not isinstance(place, Path) or place.is_dir())
         raise AnalysisError(
             "run folders cannot be combined with the summaries of other tools",
             observed=f"{printable(str(summary))} is a summary, and {printable(folder)} is a run folder or has none",
@@ -49,24 +52,23 @@ def read(paths: Sequence[Path]) -> list[Summary]:
     for path in paths:
         unique.setdefault(os.path.realpath(path), path.absolute())
     files = list(unique.values())
-    patterns = list(map(Path, repeats.patterns(files)))
-    found = []
-    for path, pattern in zip(files, patterns, strict=True):
-        runs = _read(path, _name(path, files))
-        tools = [run.tool for run in runs]
+    found: list[Summary] = []
+    names = _names(files)
+    for path in files:
+        runs = _read(path, names[path])
         for run in runs:
             run.file = os.path.normpath(path)
-            if tools.count(run.tool) == 1 and patterns.count(pattern) > 1:  # several may each have other settings
-                run.pattern = _name(pattern, patterns, least=2 if pattern.stem == "*" else 1)
         found += runs
+        require_few(names[path], len(found))
     return found
 
 
 def named_twice(paths: Sequence[Path]) -> list[str]:
     """A warning for each file that several arguments lead to, through a folder, a link or the same name."""
     names: dict[str, list[str]] = {}
+    short = _names(paths)
     for path in paths:
-        names.setdefault(os.path.realpath(path), []).append(_name(path, paths))
+        names.setdefault(os.path.realpath(path), []).append(short[path])
     return [
         f"{' and '.join(dict.fromkeys(each))}: The same file was passed {len(each)} times, and counts once."
         for each in names.values()
@@ -99,6 +101,7 @@ def _results_in(place: Location, ignored: list[str]) -> list[Location]:
         for path in (Path(folder, name) for name in sorted(names) if name not in own):
             if (reason := _reason_to_ignore(path)) is None:
                 found.append(path)
+                require_few(printable(str(place), 1000), len(found))
             else:
                 ignore(path, reason)
     return found
@@ -112,7 +115,9 @@ def _reason_to_ignore(file: Path) -> str | None:
         return "a broken link or a special file"
     try:
         text = _text(file, file.name)
-        if not formats.is_result(text):
+        if not formats.is_result(file.name, text):
+            if errors := failed_sends.in_text(text):
+                return f"no result, but errors: {failed_sends.named(errors)}"
             return "" if text.strip() else "empty"
         if file.suffix in _MAY_QUOTE_RESULTS:
             formats.read(file.name, text)
@@ -121,12 +126,16 @@ def _reason_to_ignore(file: Path) -> str | None:
     return None
 
 
-def _name(path: Path, paths: Sequence[Path], least: int = 1) -> str:
-    """The shortest end of the path that no other path has."""
-    length = least
-    while any(other != path and other.parts[-length:] == path.parts[-length:] for other in paths):
+def _names(paths: Sequence[Path]) -> dict[Path, str]:
+    """The shortest end of each path that no other path has."""
+    names, left, length = {}, set(paths), 0
+    while left:
         length += 1
-    return printable(str(Path(*path.parts[-length:])), 1000)
+        ends = Counter(path.parts[-length:] for path in left)
+        unique = {path for path in left if ends[path.parts[-length:]] == 1}
+        names |= {path: printable(str(Path(*path.parts[-length:])), 1000) for path in unique}
+        left -= unique
+    return names
 
 
 def _is_summary(path: Path) -> bool:
@@ -140,7 +149,7 @@ def _read(path: Path, name: str) -> list[Summary]:
 
 
 def _text(path: Path, name: str) -> str:
-    """UTF-16, which PowerShell's redirection writes, or UTF-8. Any other byte is read as Latin-1."""
+    """UTF-8, or the UTF-16 with a byte order mark that PowerShell's redirection writes."""
     try:
         with path.open("rb") as file:
             data = file.read(LARGEST_BYTES + 1)
@@ -149,8 +158,5 @@ def _text(path: Path, name: str) -> str:
     if data.startswith(_COMPRESSED):
         raise unreadable(name, "it is compressed", "unpack it, and pass the text")
     if len(data) > LARGEST_BYTES:
-        raise unreadable(name, f"it is larger than {LARGEST_BYTES >> 20} MiB", "remove the log lines from it")
-    if data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        return data.decode("utf-16", errors="replace")
-    text = data.decode("utf-8-sig", errors="surrogateescape")
-    return text if text.isascii() else text.translate({0xDC00 + byte: byte for byte in range(128, 256)})
+        raise unreadable(name, f"it is larger than {LARGEST_BYTES >> 20} MiB, which is the limit", SHORTEN)
+    return str(webencodings.decode(data, "utf-8")[0])

@@ -32,11 +32,7 @@ class Grouping:
 def arrange(runs: Sequence[Summary], choices: Choices) -> Grouping:
     """Every run is in exactly one set-up. Raises AnalysisError (exit code 2) for options that contradict each other."""
     warnings: list[str] = []
-    if choices.guesses:
-        setups = repeats.grouped(runs, warnings)
-    else:
-        measured = _parallel(runs, choices, warnings)
-        setups = _repeats(runs, measured, choices, warnings)
+    setups = _repeats(runs, _parallel(runs, choices, warnings), choices, warnings)
     position = {id(run): n for n, run in enumerate(runs)}
     setups.sort(key=lambda setup: min(position[id(run)] for run in setup.runs))
     chosen = _baselines(runs, setups, choices)
@@ -49,8 +45,8 @@ def arrange(runs: Sequence[Summary], choices: Choices) -> Grouping:
                 sentences.append(f"Not combined with any other result: {listed(single)}.")
             reason = "as --baseline says" if tool in chosen else "because it comes first"
             sentences.append(f"The baseline is {baselines[tool].typical.name}, {reason}.")
-    if choices.guesses and len(runs) > len(baselines):
-        sentences.append("The grouping is a guess. Set it with --repeats, --parallel or --separate.")
+    if not choices.has_grouping and len(runs) > len(baselines):
+        sentences.append("Each result is shown by itself. Combine results with --repeats or --parallel.")
     return Grouping(setups, baselines, sentences, warnings)
 
 
@@ -142,12 +138,7 @@ def _baselines(runs: Sequence[Summary], setups: Sequence[Setup], choices: Choice
 def _combined(setup: Setup) -> Iterator[str]:
     has_rate = setup.typical.records_per_s is not None
     names = listed([repeat.total.name for repeat in setup.repeats])
-    if setup.is_guessed:
-        yield (
-            f"{names} are taken for repeats, because their names differ only in a counter or a time stamp. "
-            "Their median is shown."
-        )
-    elif setup.repeats[1:]:
+    if setup.repeats[1:]:
         is_added = has_rate and len(setup.runs) > len(setup.repeats)
         added = " Within each, the clients' throughput is added (--parallel)." if is_added else ""
         yield f"{names} are repeats (--repeats), so their median is shown.{added}"

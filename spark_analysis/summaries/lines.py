@@ -10,18 +10,21 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from typing import NamedTuple
 
-from spark_analysis.summaries.summary import Summary, listed, printable, unreadable
+from spark_analysis.summaries.summary import Summary, listed, printable, require_few, unreadable
 
+MOST_LINES, LONGEST_LINE = 500_000, 1_000_000
+SHORTEN = "remove the log lines from it, or split it"
 # The tools group no digits, so a comma inside a number is the decimal separator, as is U+066B in Arabic and Persian.
 DECIMAL = r"\d{1,20}(?:[.,\u066b]\d{1,40})?"
 MOMENT = re.compile(
     r"(?:(\d{4})[-/](\d\d)[-/](\d\d)[T ]|(?<![\d:]))(\d\d):(\d\d):(\d\d)(?:[.,:](\d{3,9}))?(Z|[+-]\d\d:?\d\d)?"
 )
 _CONTROL = re.compile(r"\x1b(?:\[[0-?]*[ -/]*[@-~]|\(B)|[\x00\u00ad\u200b-\u200f\u2060\u061c\ufeff]")
-_ODD_SPACE = re.compile(r"[\u00a0\u2000-\u200a\u202f\u3000]")
-_DIGIT_GROUP = re.compile(r"(?<=\d)[\u00a0\u2009\u202f](?=\d{3}(?!\d))")
+# U+FFFD is what remains of the no-break space of a Windows code page.
+_ODD_SPACE = re.compile(r"[\u00a0\u2000-\u200a\u202f\u3000\ufffd]")
+_DIGIT_GROUP = re.compile(r"(?<=\d)[\u00a0\u2009\u202f\ufffd](?=\d{3}(?!\d))")
 _SPACES = re.compile(r"  +")
-_SHOWN = 5
+_SHOWN, _MOST_PROBLEMS = 5, 100
 _SHORT = 50
 
 
@@ -31,6 +34,8 @@ class Line(NamedTuple):
     number: int
     text: str
     had_odd_spaces: bool = False
+    # True if it resembles a result of any tool.
+    is_marked: bool = False
 
 
 @dataclass
@@ -47,15 +52,23 @@ class Reading:
     label: str = ""
 
 
-def lines_of(text: str) -> list[Line]:
-    """The lines that are not empty, without colour codes, invisible characters and runs of spaces."""
+def lines_of(name: str, text: str) -> list[Line]:
+    """The lines that are not empty, without colour codes, invisible characters and runs of spaces.
+
+    Raises AnalysisError for too many lines, or for one that is too long.
+    """
+    text = text.replace("\r\r\n", "\n").replace("\r\n", "\n").replace("\r", "\n")
+    if text.count("\n") > MOST_LINES:
+        raise unreadable(name, f"it has more than {MOST_LINES:,} lines, which is the limit", SHORTEN)
     found = []
-    for number, whole in enumerate(re.split(r"\r*\n|\r", text), 1):
-        line = _CONTROL.sub("", _unwrapped(whole))
+    for number, line in enumerate(text.split("\n"), 1):
+        if len(line) > LONGEST_LINE:
+            raise unreadable(name, f"line {number} is longer than the limit of {LONGEST_LINE:,} characters", SHORTEN)
+        line = _CONTROL.sub("", _unwrapped(line))
         is_odd = not line.isascii() and bool(_ODD_SPACE.search(line))
         if is_odd:
             line = _ODD_SPACE.sub(" ", _DIGIT_GROUP.sub("", line))
-        if line := _SPACES.sub(" ", line).strip():
+        if line := (_SPACES.sub(" ", line) if "  " in line else line).strip():
             found.append(Line(number, line, is_odd))
     return found
 
@@ -94,12 +107,15 @@ def moments(text: str) -> list[tuple[str, float]]:
 
 def results(name: str, readings: Sequence[Reading]) -> list[Summary]:
     """The runs of a file, named. The last one warns of all that was left out. Raises AnalysisError without any."""
+    require_few(name, sum(len(reading.runs) for reading in readings))
     runs = []
     for reading in readings:
         label = f"{name}, {reading.label}" if reading.label else name
         for n, run in enumerate(reading.runs, 1):
             runs.append(replace(run, name=f"{label}, run {n}" if reading.runs[1:] else label))
     problems = [problem for reading in readings for problem in reading.problems]
+    if problems[_MOST_PROBLEMS:]:
+        problems[_MOST_PROBLEMS:] = [f"The file has {len(problems) - _MOST_PROBLEMS:,} more such problem(s)."]
     damaged = sorted({line for reading in readings for line in reading.damaged})
     shown = [f"line {line.number} is incomplete or damaged: {printable(line.text)}" for line in damaged[:_SHOWN]]
     if damaged[_SHOWN:]:

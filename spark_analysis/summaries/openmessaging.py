@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
+from spark_analysis.input import limits
 from spark_analysis.summaries.summary import OPENMESSAGING, RECORD_SIZE, Summary, number, printable, unreadable
 
 _PUBLISH, _END_TO_END = "aggregatedPublishLatency", "aggregatedEndToEndLatency"
@@ -25,6 +26,7 @@ _DETAILS = {
 }
 _DO = f"pass the JSON file that the {OPENMESSAGING} wrote at the end of the run"
 _LARGEST = 1e18
+_LONGEST = 8 << 20
 
 
 def recognises(text: str) -> bool:
@@ -34,12 +36,14 @@ def recognises(text: str) -> bool:
 
 def read(name: str, text: str) -> Summary:
     """The summary of the run. Raises AnalysisError that names the line or the field."""
+    if len(text) > _LONGEST:
+        raise unreadable(name, f"the JSON is larger than {_LONGEST >> 20} MiB, which is the limit", _DO)
     try:
-        result = json.loads(text, object_pairs_hook=partial(_without_duplicates, name))
+        result = limits.parsed(text, object_pairs_hook=partial(_without_duplicates, name))
     except json.JSONDecodeError as e:
         raise unreadable(name, f"invalid JSON at line {e.lineno}, column {e.colno}: {e.msg}", _DO) from e
-    except (RecursionError, ValueError) as e:
-        raise unreadable(name, "the JSON is nested too deeply or has an oversized number", _DO) from e
+    except ValueError as e:
+        raise unreadable(name, f"invalid JSON: {e}", _DO) from e
     for key in ("publishRate", f"{_PUBLISH}50pct", f"{_PUBLISH}99pct"):
         if key not in result:
             raise unreadable(name, f"the JSON has no field {key}", _DO)

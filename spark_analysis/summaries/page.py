@@ -53,7 +53,10 @@ def _latency(row: dict[str, Any], key: str, name: str) -> str:
 
 
 def _ratio(row: dict[str, Any], key: str, name: str) -> str:
-    return between(*row[f"range_{key}"][name]) if name in row[f"range_{key}"] else "-"
+    if name not in row[f"range_{key}"]:
+        return "-"
+    low, high = row[f"range_{key}"][name]
+    return f"above {number(low)}" if high is None else between(low, high)
 
 
 def _pair(row: dict[str, Any]) -> str:

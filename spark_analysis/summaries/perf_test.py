@@ -8,13 +8,10 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from spark_analysis.summaries.lines import DECIMAL, Line, Reading, decimal, lines_of, may_match, results
-from spark_analysis.summaries.summary import PERF_TEST, Summary, number, printable, unreadable
+from spark_analysis.summaries import failed_sends
+from spark_analysis.summaries.lines import DECIMAL, Line, Reading, decimal, may_match
+from spark_analysis.summaries.summary import PERF_TEST, Summary, number, printable, require_few, unreadable
 
-FAILED_RECORDS = (
-    "Up to Kafka 3.4, the tool counts failed records as sent, in both throughput and latency; later versions leave "
-    "them out."
-)
 _MARKER = "records sent"
 _NUMBER = rf"{DECIMAL}|NaN|Infinity"
 _RESULT = re.compile(
@@ -32,7 +29,7 @@ _RESEMBLES = re.compile(
 )
 _WARM_UP = re.compile(r"Warmup first (\d{1,19}) records")
 _GROUPS = {"average": "average", "p50": "p50", "p95": "p95", "p99": "p99", "p99.9": "p999", "maximum": "maximum"}
-_METRIC = re.compile(rf"producer-metrics:([a-z-]+):\{{[^}}]*\}} *: ({_NUMBER})")
+_METRIC = re.compile(rf"producer-metrics:([a-z-]{{1,60}}):\{{[^}}]{{0,300}}\}} ?: ({_NUMBER})")
 _METRICS = {
     "record-error-total": "failed records",
     "record-retry-total": "retried records",
@@ -40,11 +37,7 @@ _METRICS = {
     "record-queue-time-avg": "average time in the send buffer, ms",
     "request-latency-avg": "average request latency, ms",
 }
-# The first line of the stack trace that the tool prints for each failed record, behind any time stamp or name of
-# a container. A sentence or "Caused by:" in front of it belongs to something else.
-_EXCEPTION = re.compile(
-    r"(?:\S*[\d\]|]\S* |\S+ \| |std(?:out|err) [FP] ){0,6}org\.apache\.kafka\.[a-z.]+\.(\w+Exception)\b"
-)
+_MOST_AT_ONCE = 100  # producers whose totals may lie between the two totals of another
 _DO = f"let {PERF_TEST} finish, and save all of its output unchanged"
 
 
@@ -56,7 +49,6 @@ class _Pending:
     records: int = 0
     least_seconds: float = 0
     intervals_ms: list[float] = field(default_factory=list)
-    exceptions: Counter[str] = field(default_factory=Counter)
 
     def add(self, line: Line, progress: re.Match[str]) -> None:
         self.first_line = self.first_line or line.number
@@ -70,19 +62,9 @@ class _Pending:
         return self.records > (run.records or 0) or self.least_seconds > 1.1 * (run.seconds or math.inf) + 1
 
 
-def recognises(text: str) -> bool:
-    """True if the text has a progress line or a total of the tool, complete or not."""
-    return _MARKER in text
-
-
 def resembles(text: str) -> bool:
     """True if a line looks like a progress line or a total, or like a part of one."""
     return may_match(text, (_MARKER, "records/sec", " latency", " ms 5", " ms 9")) and bool(_RESEMBLES.search(text))
-
-
-def read(name: str, text: str) -> list[Summary]:
-    """One summary for each run in the text; log lines between them are skipped. Raises AnalysisError without any."""
-    return results(name, [parse(name, lines_of(text))])
 
 
 def parse(name: str, lines: Sequence[Line]) -> Reading:
@@ -90,6 +72,8 @@ def parse(name: str, lines: Sequence[Line]) -> Reading:
     found, pending = Reading(_DO), _Pending()
     warm_ups: set[int] = set()
     whole: list[int] = []  # the runs whose steady-state total may still follow
+    errors: list[Counter[str]] = [Counter()]
+    metrics: dict[int, dict[str, list[float]]] = {}  # by the run that they follow
     for line in lines:
         for result in _RESULT.finditer(line.text) if _MARKER in line.text else ():
             if result["p50"] is None:
@@ -98,17 +82,24 @@ def parse(name: str, lines: Sequence[Line]) -> Reading:
                 found.runs[at] = _without_warm_up(found.runs[at], result)
                 whole.remove(at)
             else:
-                whole += [] if result["steady"] else [len(found.runs)]
+                whole = whole[-_MOST_AT_ONCE:] + ([] if result["steady"] else [len(found.runs)])
                 _add_total(found, replace(_figures(name, result), line=line.number), pending)
+                require_few(name, len(found.runs))
                 pending = _Pending()
-        if resembles(line.text) and resembles(_RESULT.sub("", line.text)):
+                errors.append(Counter())
+        if "Exception" in line.text:
+            errors[-1].update(failed_sends.in_text(line.text))
+        if line.is_marked and resembles(_RESULT.sub("", line.text)):
             found.damaged.append(line)
-        elif exception := _EXCEPTION.match(line.text):
-            pending.exceptions[exception[1]] += 1
         elif warm_up := _WARM_UP.search(line.text):
             warm_ups.add(int(warm_up[1]))
-        elif found.runs and (metric := _METRIC.search(line.text)):
-            _add_metric(found.runs[-1], metric[1], decimal(metric[2]))
+        elif (
+            found.runs and (metric := _METRIC.search(line.text)) and metric[1] in _METRICS and metric[2][0].isdecimal()
+        ):
+            metrics.setdefault(len(found.runs) - 1, {}).setdefault(metric[1], []).append(decimal(metric[2]))
+    _add_errors(found, errors)
+    for at, own in metrics.items():
+        _add_metrics(found.runs[at], own, found.is_mixed)
     if pending.first_line and found.runs:
         found.problems.append(f"The run that starts at line {pending.first_line} has no total, and is left out.")
     elif pending.first_line:
@@ -141,9 +132,6 @@ def _figures(name: str, found: re.Match[str]) -> Summary:
 
 def _add_total(found: Reading, run: Summary, pending: _Pending) -> None:
     found.runs.append(run)
-    if pending.exceptions:
-        named = ", ".join(f"{count:,} {exception}" for exception, count in pending.exceptions.most_common(3))
-        run.warnings.append(f"The output contains errors ({named}). {FAILED_RECORDS}")
     if pending.exceeds(run):
         found.is_mixed = True
         found.problems.append(
@@ -158,12 +146,34 @@ def _add_total(found: Reading, run: Summary, pending: _Pending) -> None:
 def _without_warm_up(whole: Summary, found: re.Match[str]) -> Summary:
     """With --warmup-records, a second total covers only the records after the warm-up. It replaces the first."""
     steady = _figures(whole.name, found)
-    details = {"warm-up records left out": f"{(whole.records or 0) - (steady.records or 0):,}"}
-    return replace(steady, details=details, warnings=whole.warnings, seconds=whole.seconds, line=whole.line)
+    left_out = (whole.records or 0) - (steady.records or 0)
+    details = {"warm-up records left out": f"{left_out:,}"}
+    return replace(steady, details=details, warm_up_records=left_out, seconds=whole.seconds, line=whole.line)
 
 
-def _add_metric(run: Summary, metric: str, value: float) -> None:
-    if metric in _METRICS and math.isfinite(value):
-        run.details[_METRICS[metric]] = number(value)
-        if metric == "record-error-total" and value:
-            run.warnings.append(f"The producer counted {number(value)} failed record(s). {FAILED_RECORDS}")
+def _add_errors(found: Reading, errors: Sequence[Counter[str]]) -> None:
+    """`errors` has those before each total, and those after the last, where a separate stderr may have ended up."""
+    total: Counter[str] = Counter()
+    for each in errors:
+        total.update(each)
+    if found.is_mixed and total:
+        own = [f"The mixed output of these producers contains errors ({failed_sends.named(total)})."] * len(found.runs)
+    else:
+        own = [f"The output contains errors ({failed_sends.named(each)})." if each else "" for each in errors[:-1]]
+        if errors[-1]:
+            found.problems.append(
+                f"Errors follow the last total ({failed_sends.named(errors[-1])}), and may belong to any run in the "
+                f"file. {failed_sends.EFFECT}"
+            )
+    for run, text in zip(found.runs, own, strict=True):
+        run.warnings += [f"{text} {failed_sends.EFFECT}"] if text else []
+
+
+def _add_metrics(run: Summary, metrics: dict[str, list[float]], is_mixed: bool) -> None:
+    """Metrics are left out if they may be those of another producer, but failures are always named."""
+    is_own = not is_mixed and all(len(values) == 1 for values in metrics.values())
+    if is_own:
+        run.details |= {_METRICS[metric]: number(values[0]) for metric, values in metrics.items()}
+    if failed := sum(metrics.get("record-error-total", ())):
+        who = "The producer" if is_own else "The producers in this file"
+        run.warnings.append(f"{who} counted {number(failed)} failed record(s). {failed_sends.EFFECT}")

@@ -107,7 +107,7 @@ def parse(name: str, lines: Sequence[Line]) -> Reading:
             for row in rows:
                 _append(producers if row.is_producer else consumers, row)
     _add_producers(found, name, producers)
-    found.runs += [_consumer(name, block) for block in consumers if block.rows]
+    _add_consumers(found, name, consumers)
     return found
 
 
@@ -149,7 +149,8 @@ def _add_producers(found: Reading, name: str, blocks: Sequence[_Block]) -> None:
     counts = {count for _, count, _ in starts}
     totals = [row for block in blocks for row in block.rows if row.ended in counts]
     is_parallel = any(
-        not block.is_regular or (block.starts[1:] and sum(row in totals for row in block.rows) > 1) for block in blocks
+        not block.is_regular or (block.starts[1:] and sum(row.ended in counts for row in block.rows) > 1)
+        for block in blocks
     )
     if is_parallel:
         found.is_mixed = True
@@ -162,6 +163,22 @@ def _add_producers(found: Reading, name: str, blocks: Sequence[_Block]) -> None:
     found.runs += [_producer(name, block) for block in blocks if block.rows]
     if empty := [str(start[0]) for block in blocks for start in (block.starts[:-1] if block.rows else block.starts)]:
         found.problems.append(f"{len(empty)} run(s) have no figures and are left out. See line {listed(empty)}.")
+
+
+def _add_consumers(found: Reading, name: str, blocks: Sequence[_Block]) -> None:
+    """Counters that go back within the progress of a run, and not to its first seconds, are another consumer's."""
+    blocks = [block for block in blocks if block.rows]
+    if sum(block.has_end for block in blocks) > 1 and any(
+        not block.has_end and later.rows[0].values["elapsed"] >= block.rows[-1].values["elapsed"] - 1000
+        for block, later in pairwise(blocks)
+    ):
+        found.is_mixed = True
+        found.problems.append(
+            f"The lines of several consumers that ran in parallel are mixed, after line {blocks[0].rows[0].line}. Only "
+            f'the lines directly before "{_CONSUMER_END}" are used.'
+        )
+        blocks = [_Block(rows=block.rows[-1:], has_end=True) for block in blocks if block.has_end]
+    found.runs += [_consumer(name, block) for block in blocks]
 
 
 def _summary(name: str, tool: str, block: _Block) -> Summary:
@@ -186,8 +203,8 @@ def _summary(name: str, tool: str, block: _Block) -> Summary:
 
 def _producer(name: str, block: _Block) -> Summary:
     run, row = _summary(name, RDKAFKA_PRODUCER, block), block.rows[-1]
-    if row.compression:
-        run.settings["compression.type"] = "none" if row.compression == "no" else row.compression
+    if row.compression and row.compression != "no":  # it also prints "no" for a codec that -X sets
+        run.settings["compression.type"] = row.compression
     if failed := row.values.get("dr_err"):
         run.warnings.append(f"{failed:,.0f} record(s) failed. The rate counts only delivered records.")
     if rejected := row.values.get("tx_err"):

@@ -33,9 +33,9 @@ class Choices:
         return [*self.repeats, *self.parallel, *self.baselines]
 
     @property
-    def guesses(self) -> bool:
-        """True if no option says how the results are grouped."""
-        return not (self.repeats or self.parallel or self.separate)
+    def has_grouping(self) -> bool:
+        """True if an option says how the results are grouped."""
+        return bool(self.repeats or self.parallel or self.separate)
 
 
 def full_name(run: Summary) -> str:
@@ -46,7 +46,7 @@ def full_name(run: Summary) -> str:
 
 def common_folder(runs: Sequence[Summary]) -> str:
     """The folder that has all files, with a final slash."""
-    return os.path.commonpath([Path(run.file).parent for run in runs] or [Path("/")]).rstrip("/") + "/"
+    return os.path.commonpath([*{Path(run.file).parent for run in runs}] or [Path("/")]).rstrip("/") + "/"
 
 
 def on_disk(pattern: str, folder: Path) -> list[Path]:

@@ -14,6 +14,8 @@ RDKAFKA_PRODUCER, RDKAFKA_CONSUMER = "rdkafka_performance (producer)", "rdkafka_
 CONSUMERS = (CONSUMER_PERF_TEST, RDKAFKA_CONSUMER)
 RECORD_SIZE = "record size, bytes"
 MEASURES = ("average", "p50", "p95", "p99", "p99.9", "maximum")
+MOST_RESULTS = 20_000
+_WHOLE_MILLISECONDS = {PERF_TEST: MEASURES[1:], E2E_LATENCY: MEASURES[1:]}
 
 
 @dataclass(frozen=True)
@@ -41,13 +43,14 @@ class Summary:
     intervals_ms: list[float] = field(default_factory=list)
     details: dict[str, str] = field(default_factory=dict)
     warnings: list[str] = field(default_factory=list)
-    # The name that it shares with its repeats; empty without any.
-    pattern: str = ""
     # A consumer's rate without the time in which it joined its group.
     fetch_records_per_s: float | None = None
     # The client's settings, if the file has its command line or its log.
     settings: dict[str, str] = field(default_factory=dict)
     client_id: str | None = None
+    # The records that its command line asks for, and those that its figures leave out as a warm-up.
+    requested_records: int | None = None
+    warm_up_records: int = 0
     # The duration, including any warm-up.
     seconds: float | None = None
     period: Period | None = field(default=None, compare=False)
@@ -74,6 +77,17 @@ class Summary:
         least = self.least_end_to_end_ms if end_to_end else self.least_latency_ms
         return None if most is None else (least.get(measure, most), most)
 
+    def true_bounds(self, measure: str, end_to_end: bool = False) -> tuple[float, float] | None:
+        """The bounds, widened by the tool's resolution.
+
+        kafka-e2e-latency.sh rounds down. kafka-producer-perf-test.sh subtracts two readings of a clock of whole
+        milliseconds, so it can be wrong by almost 1 ms in either direction.
+        """
+        found = self.bounds(measure, end_to_end)
+        if not found or measure not in _WHOLE_MILLISECONDS.get(self.tool, ()):
+            return found
+        return max(0, found[0] - (self.tool == PERF_TEST)), found[1] + 1
+
 
 def printable(text: str, limit: int = 200) -> str:
     """Text from a user's file as one short line without control characters."""
@@ -84,6 +98,13 @@ def printable(text: str, limit: int = 200) -> str:
 def unreadable(name: str, observed: str, do: str) -> AnalysisError:
     """The error for a file that is not a usable summary."""
     return AnalysisError(f"cannot read {name} as a benchmark summary", observed=observed, do=do, code=ENVIRONMENT)
+
+
+def require_few(name: str, results: int) -> None:
+    """Raises AnalysisError if there are more results than a report can show."""
+    if results > MOST_RESULTS:
+        observed = f"the report would have more than {MOST_RESULTS:,} results, which is the limit"
+        raise unreadable(name, observed, "write several reports, each on a part of the results")
 
 
 def number(value: float) -> str:

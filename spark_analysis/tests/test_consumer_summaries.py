@@ -106,7 +106,7 @@ def test_a_folder_of_producers_and_consumers_is_reported(tmp_path: Path, capsys:
     samples = {"a-1": TOTAL, "a-2": METRICS, "b": DETAILED, "producer": DATA / "plain.txt"}
     for name, sample in samples.items():
         (tmp_path / f"{name}.txt").write_bytes(sample.read_bytes())
-    assert cli.main(["report", str(tmp_path), "--out", str(tmp_path / "out")]) == OK
+    assert cli.main(["report", str(tmp_path), "--repeats", "a-*.txt", "--out", str(tmp_path / "out")]) == OK
     assert capsys.readouterr().out.splitlines()[:2] == [
         "The consumer read 57,229 records/s in b.txt, compared with 52,553 in a-*.txt (median of 2 runs) "
         "(97,831 and 90,928 without the time to join the group).",

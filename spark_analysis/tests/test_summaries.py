@@ -91,7 +91,7 @@ def test_runs_are_compared_with_the_first_of_their_tool(tmp_path: Path, capsys: 
         str(tmp_path / "report.html"),
     ]
     document = json.loads((tmp_path / "report.json").read_text())
-    assert [row["latency"]["p99"] for row in document["ratios"]] == [841 / 1509, 2]
+    assert [row["range_latency"]["p99"] for row in document["ratios"]] == [[840 / 1510, 842 / 1508], [2, 2]]
     for name in ("report.html", "report.md"):
         text = (tmp_path / name).read_text()
         for shown in ("differ in throughput", "differ in record size", "no confidence interval", "whole milliseconds"):
@@ -156,33 +156,33 @@ def test_errors_beside_a_total_may_be_part_of_it(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("names", "sizes"),
+    "prefix",
     [
-        ("w-Kafka-2024-01-01-10-00-00 w-Kafka-2024-01-02-11-30-00 new/w-Kafka-2024-01-03-10-00-00", [2, 1]),
-        ("a-1 a-2 a-3 b-run4 b-run7", [3, 2]),
-        ("run1/a run1/b run2/a", [2, 1]),
-        ("linger-5 linger-20 acks-0 acks-1 gp1 gp2", [1] * 6),
+        "",
+        "2026-03-04T10:15:42.1234567Z ",
+        "[10:15:42] ",
+        "producer-1  | ",
+        "Mar 04 10:15:42 ",
+        "load test\tRun the producer\t2026-03-04T10:15:42.1234567Z ",
+        "[2026-03-04, 10:15:42 UTC] {subprocess.py:93} INFO - ",
+        '{"severity": "ERROR", "textPayload": "',
     ],
 )
-def test_a_folder_is_read_and_its_repeats_are_grouped(tmp_path: Path, names: str, sizes: list[int]) -> None:
-    for number, name in enumerate(names.split(), 1):
-        (tmp_path / "in" / name).parent.mkdir(parents=True, exist_ok=True)
-        (tmp_path / "in" / f"{name}.json").write_text(changed(aggregatedPublishLatency99pct=number**2))
-    (tmp_path / "in" / "notes.md").write_text("no result")
-    assert cli.main(["report", str(tmp_path / "in"), "--out", str(tmp_path / "out")]) == OK
-    document = json.loads((tmp_path / "out/report.json").read_text())
-    assert [len(setup["runs"]) for setup in document["setups"]] == sizes and len(document["ratios"]) == len(sizes) - 1
-    assert "notes.md" in document["warnings"][-1]
-    assert sizes[0] != 3 or "| 4 (1 to 9) |" in (tmp_path / "out/report.md").read_text()
-
-
-@pytest.mark.parametrize("prefix", ["", "2026-03-04T10:15:42.1234567Z ", "[10:15:42] ", "producer-1  | "])
 def test_failed_sends_are_counted_behind_any_prefix(tmp_path, prefix):
     failure = "org.apache.kafka.common.errors.TimeoutException: Expiring 16 record(s)"
     cause = "Caused by: org.apache.kafka.common.errors.NetworkException: Disconnected"
     lines = [failure, failure, cause, *PLAIN.read_text().splitlines()]
     (run,) = read(tmp_path, "".join(f"{prefix}{line}\n" for line in lines))
     assert "errors (2 TimeoutException)" in run.warnings[0]
+
+
+def test_failed_sends_that_belong_to_no_single_run_are_named(tmp_path):
+    failure = "org.apache.kafka.common.errors.TimeoutException: Expiring 16 record(s)\n"
+    prefixed = "".join(f"p{n}: {line}\n" for line in PLAIN.read_text().splitlines() for n in (1, 2))
+    for text in (PLAIN.read_text() + failure, failure + prefixed):
+        assert "(1 TimeoutException)" in read(tmp_path, text)[-1].warnings[-1]
+    mixed = read(tmp_path, failure + (DATA / "interleaved.txt").read_text())
+    assert ["(1 TimeoutException)" in run.warnings[0] for run in mixed] == [True, True]
 
 
 def test_an_error_that_the_client_logs_and_retries_is_no_failed_send(tmp_path):

@@ -45,7 +45,7 @@ def test_end_to_end_latency_is_read_and_compared() -> None:
         "End-to-end p99 latency is 8 ms in e2e-german.txt, compared with 26 ms in e2e.txt. "
         "The average latency is 2.92 ms, compared with 4.42 ms."
     ]
-    assert document["ratios"][0]["end_to_end"]["p99"] == 8 / 26
+    assert document["ratios"][0]["range_end_to_end"]["p99"] == [8 / 27, 9 / 26]
     assert "record count (1,001 to 2,000 and 2,001 to 3,000)" in document["warnings"][0]
 
 
@@ -150,6 +150,25 @@ def test_interleaved_processes_without_a_prefix_keep_their_totals_and_are_named(
     pairs = zip_longest(*(sample(name).splitlines(keepends=True) for name in ("e2e", "e2e-german")), fillvalue="")
     runs = read("".join(a + b for a, b in pairs))
     assert len(runs) == 2 and "they ran in parallel" in warnings(runs) and "exchanged" in warnings(runs)
+    assert not [run for run in runs if "average" in run.end_to_end_ms]
+
+
+def test_the_intervals_of_consumers_in_one_file_are_not_merged() -> None:
+    rows = [(5, 1000, 1000), (5, 3000, 3000), (6, 6000, 3000), (6, 2000, 1000), (7, 9000, 3000), (7, 3000, 1000)]
+    runs = read("".join(f"2026-01-01 10:00:0{s}:000, 0, 1.0, 1.0, {n}, {r}.0, 0, 1000, 1.0, 1.0\n" for s, n, r in rows))
+    assert [(run.records, round(run.records_per_s or 0)) for run in runs] == [(3000, 1000), (9000, 3000)]
+    assert "parallel" in warnings(runs)
+
+
+def test_the_progress_of_librdkafka_consumers_in_one_file_is_no_result() -> None:
+    lines = [
+        f"% {rate * s} messages ({rate * s * 100} bytes) consumed in {s}000ms: {rate} msgs/s (0.10 MB/s)\n"
+        + "% Average application fetch latency: 10us\n" * (s == 3)
+        for s in (1, 2, 3)
+        for rate in (3000, 1000)
+    ]
+    runs = read("".join(lines))
+    assert [run.records for run in runs] == [9000, 3000] and "parallel" in warnings(runs)
 
 
 @pytest.mark.parametrize(
@@ -202,6 +221,32 @@ def test_settings_are_taken_from_a_log_and_a_command_line_without_secrets() -> N
     command = "+ kafka-producer-perf-test.sh --throughput -1 --producer-props acks=1 ssl.key.password=secret\n"
     first, second = read(command + sample("plain") * 2)
     assert (first.settings, second.settings) == ({"acks": "1", "--throughput": "-1"}, {})
+
+
+PRODUCER = "kafka-producer-perf-test.sh --producer-props"
+
+
+@pytest.mark.parametrize(
+    ("before", "expected"),
+    [
+        ("next, try acks=1 and linger.ms = 5", {}),
+        (f"# {PRODUCER} acks=1", {}),
+        ("kafka-topics.sh --create --config compression.type=zstd", {}),
+        ("kafka-consumer-perf-test.sh --command-property receive.buffer.bytes=1", {}),
+        ("INFO ConsumerConfig values:\n\treceive.buffer.bytes = 1", {}),
+        ("INFO ProducerConfig values:\n\tacks = 1\nINFO AdminClientConfig values:\n\tlinger.ms = 1", {"acks": "1"}),
+        ("app-1 | INFO ProducerConfig values:\napp-1 | \tacks = 1", {}),
+        (f"root@a:/# {PRODUCER} \\\n> acks=1 linger.ms=5$N | tee batch.size=1 # acks=0", {"acks": "1"}),
+        (f"{PRODUCER} acks=1 linger.ms=5 &\n{PRODUCER} acks=0 linger.ms=5 &", {"linger.ms": "5"}),
+        (f"{PRODUCER} acks=1\nunknown option\n{PRODUCER} linger.ms=5", {}),
+    ],
+)
+def test_only_the_proved_settings_of_a_process_are_recorded(before: str, expected: dict[str, str]) -> None:
+    assert read(f"{before}\n{sample('plain')}")[0].settings == expected
+
+
+def test_librdkafka_does_not_prove_that_compression_is_off() -> None:
+    assert read(sample("rdkafka-producer"))[0].settings == {}
 
 
 def test_openmessaging_values_are_not_dropped_silently() -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gzip
 import json
+import shlex
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -14,6 +15,7 @@ from spark_analysis import cli
 from spark_analysis.errors import OK, USAGE
 
 DATA = Path(__file__).parent / "data" / "summaries"
+COMMAND = "kafka-producer-perf-test.sh --producer-props"
 Report = Callable[..., Any]
 
 
@@ -51,19 +53,45 @@ def warned(document: Any) -> str:
     return "\n".join(document["warnings"])
 
 
-def test_a_guess_is_stated_everywhere_and_can_be_turned_off(report: Report, capsys: pytest.CaptureFixture[str]) -> None:
-    for n in (1, 2):
-        save(f"a-{n}.txt", 1000 + n)
-    save("b.txt")
+def test_names_combine_nothing_and_the_options_are_named(report: Report, capsys: pytest.CaptureFixture[str]) -> None:
+    for n in (1, 2, 3):
+        save(f"producer-{n}.txt", 1000 + n)
     document = report(".")
-    assert document["warnings"] == [] and document["setups"][0]["is_guessed"]
+    assert [setup["records_per_s"] for setup in document["setups"]] == [1001, 1002, 1003]
     for text in (
         capsys.readouterr().err,
         *(Path(f"../out/report.{end}").read_text() for end in ("html", "md", "json")),
     ):
-        assert "a-1.txt and a-2.txt are taken for repeats" in text and "because it comes first" in text
-        assert "Not combined with any other result: b.txt" in text
-    assert repeats(report(".", "--separate")) == [[["a-1.txt"]], [["a-2.txt"]], [["b.txt"]]]
+        assert "producer-3.txt may belong together" in text and "because it comes first" in text
+    assert report(".", "--separate")["warnings"] == []
+
+
+@pytest.mark.parametrize(
+    ("names", "medians", "sums"),
+    [
+        ("producer-1.txt producer-2.txt", 1, 1),
+        ("a-0 a-1 a-2", 1, 1),
+        ("host0/out host1/out", 1, 1),
+        ("w-2024-01-01-10-00-00.txt w-2024-01-02-11-30-00.txt", 1, 1),
+        ("all.log all.log", 1, 1),
+        ("run1/p1 run1/p2 run2/p1 run2/p2", 1, 2),
+    ],
+)
+def test_the_suggested_options_work_as_printed(report: Report, names: str, medians: int, sums: int) -> None:
+    for n, name in enumerate(names.split()):
+        save(name, 1000 + n)
+    (warning,) = report(".")["warnings"]
+    words = shlex.split(warning)
+    for option, setups in (("--repeats", medians), ("--parallel", sums)):
+        assert len(report(".", option, words[words.index(option) + 1])["setups"]) == setups
+
+
+@pytest.mark.parametrize(("before", "after", "shown"), [(2, 3, "0.667 to 4"), (1, 2, "above 0.5"), (3, 0, "0 to 0.5")])
+def test_a_ratio_of_whole_milliseconds_is_a_range(report: Report, before: int, after: int, shown: str) -> None:
+    save("a", p99=before)
+    save("b", p99=after)
+    assert report(".")["ratios"][0]["latency"]["p99"] is None
+    assert f"| {shown} |" in Path("../out/report.md").read_text()
 
 
 def test_parallel_clients_add_their_rates_and_bound_their_percentiles(report: Report) -> None:
@@ -78,7 +106,8 @@ def test_parallel_clients_add_their_rates_and_bound_their_percentiles(report: Re
     assert document["grouping"][0] == "p-1.txt and p-2.txt ran in parallel (--parallel), so their throughput is added."
     (total,), (ratios,) = document["parallel"], document["ratios"]
     assert (total["records"], total["latency_ms"]["average"], total["latency_ms"]["maximum"]) == (400_000, 5.5, 36)
-    assert (ratios["latency"]["p99"], ratios["range_latency"]["p99"], ratios["latency"]["p50"]) == (None, [0.4, 0.6], 1)
+    assert (ratios["latency"]["p99"], ratios["range_latency"]["p99"]) == (None, [7 / 21, 13 / 19])
+    assert ratios["latency"]["average"] == 0.55
     assert "cannot be combined" in document["grouping"][-1] and "parallel clients (2 and 1)" in warned(document)
     assert "| 5.5 | 2 | 3 | 8 to 12 | 16 to 24 | 36 |" in Path("../out/report.md").read_text()
 
@@ -155,46 +184,38 @@ def test_options_that_do_not_fit_get_one_error(
 
 
 @pytest.mark.parametrize(
-    ("names", "second", "is_combined", "warning"),
+    ("options", "second", "warning"),
     [
-        ("batch-1 batch-2", {}, False, 'the number after "batch" looks like a setting'),
-        ("linger.ms_1.txt linger.ms_2.txt", {}, False, "looks like a setting"),
-        ("a-1 a-2", {"before": "linger.ms = 5\n"}, False, "different values of linger.ms (0 and 5)"),
-        ("a-1 a-2", {"records": 0}, False, "a-2 measured nothing"),
-        ("producer-1 producer-2", {}, True, "--parallel 'producer-*' to add their throughput (2,001 records/s)"),
-        ("host0/out host1/out", {}, False, "--parallel 'host*/out'"),
-        ("a-1 a-2", {"before": "client.id=two\n"}, True, "The client ids differ (one and two)"),
-        ("a-1 a-2", {"before": "2026-01-01T11:00:30+01:00 "}, True, "a-1 and a-2 overlap"),
-        ("a b", {"before": "2026-01-01T10:00:30Z "}, False, "a and b overlap"),
-        ("a-1 a-2", {"rate": 2000}, True, "far apart for repeats of one set-up (1,000 to 2,000 records/s)"),
-        ("a-1 a-2", {"p99": 50}, True, "p99 latency 10 to 50 ms"),
-        ("a-1 a-2", {"rate": 1000}, True, "may be copies"),
-        ("a-1 a-2", {"records": 200_000}, True, "repeats differ in record count (100,000 and 200,000)"),
-        ("a-1 a-2", {"size": 100}, True, "repeats differ in record size"),
-        ("a b", {"records": 200_000}, False, "b and a differ in record count"),
-        ("a b", {"size": 100}, False, "b and a differ in record size"),
-        ("a b", {"before": "--throughput -1\n"}, False, "--throughput (-1 and 1000)"),
+        ("--repeats .", {"before": f"{COMMAND} linger.ms=5\n"}, "repeats differ in linger.ms (0 and 5)"),
+        ("--repeats .", {"before": "2026-01-01T11:00:30+01:00 "}, "a and b overlap"),
+        ("--repeats .", {"rate": 2000}, "far apart for repeats of one set-up (1,000 to 2,000 records/s)"),
+        ("--repeats .", {"p99": 50}, "p99 latency 10 to 50 ms"),
+        ("--repeats .", {"rate": 1000}, "may be copies"),
+        ("--repeats .", {"records": 200_000}, "repeats differ in record count (100,000 and 200,000)"),
+        ("--repeats .", {"size": 100}, "repeats differ in record size"),
+        ("", {"before": "2026-01-01T10:00:30Z "}, "a and b overlap"),
+        ("", {"records": 200_000}, "b and a differ in record count"),
+        ("", {"size": 100}, "b and a differ in record size"),
+        ("", {"before": f"{COMMAND} --throughput -1\n"}, "--throughput (-1 and 1000)"),
+        ("", {"before": f"{COMMAND} --num-records 105000\n"}, "b: The total counts 100,000 of the 105,000 records"),
     ],
 )
-def test_files_that_contradict_the_guess_are_named(
-    report: Report, names: str, second: dict[str, Any], is_combined: bool, warning: str
-) -> None:
-    save(names.split()[0], before="--throughput 1000 linger.ms=0 client.id=one\n2026-01-01T10:00:00Z ")
-    save(names.split()[1], **{"rate": 1001} | second)
-    document = report(".")
-    assert warning in warned(document) and len(document["setups"]) == 2 - is_combined
+def test_files_that_differ_are_named(report: Report, options: str, second: dict[str, Any], warning: str) -> None:
+    save("a", before=f"{COMMAND} linger.ms=0 --throughput 1000\n2026-01-01T10:00:00Z ")
+    save("b", **{"rate": 1001} | second)
+    assert warning in warned(report(".", *options.split()))
 
 
 def test_true_repeats_are_not_doubted(report: Report) -> None:
     for n, (rate, minute) in enumerate(((50, 10), (54, 50)), 1):
-        save(f"batch-run{n}.txt", rate, size=100, before=f"acks=all\n2026-01-01 10:{minute}:00,000 ")
-    document = report(".")
+        save(f"batch-run{n}.txt", rate, size=100, before=f"{COMMAND} acks=all\n2026-01-01 10:{minute}:00,000 ")
+    document = report(".", "--repeats", ".")
     assert (len(document["setups"]), document["warnings"]) == (1, [])
 
 
 def test_files_that_contradict_the_options_are_named(report: Report) -> None:
-    save("a", 1000, before="acks=1\n2026-01-01T10:00:00Z ")
-    save("b", 2000, before="acks=all\n2026-01-01T11:00:00Z ")
+    save("a", 1000, before=f"{COMMAND} acks=1\n2026-01-01T10:00:00Z ")
+    save("b", 2000, before=f"{COMMAND} acks=all\n2026-01-01T11:00:00Z ")
     save("c", records=0)
     parallel = warned(report(".", "--parallel", "[ab]"))
     assert "do not overlap" in parallel and "Over the longest time, the rate is 2,000 records/s" in parallel
@@ -225,6 +246,12 @@ def test_everything_in_a_folder_is_reported_or_named(report: Report) -> None:
     ):
         assert shown in page
     assert "in/notes.md (line 1 is incomplete or damaged: It had 12 ms 99th.)" in document["ignored"]
+
+
+def test_errors_in_a_file_of_their_own_are_named(report: Report) -> None:
+    save("a.out")
+    Path("a.err").write_text("org.apache.kafka.common.errors.TimeoutException: Expiring\n" * 3)
+    assert "a.err (no result, but errors: 3 TimeoutException)" in warned(report("."))
 
 
 def test_a_report_inside_its_input_is_not_read_again(report: Report) -> None:
