@@ -13,9 +13,8 @@ from harness.input_files.models import Strict, validate
 from spark_analysis.errors import USAGE, AnalysisError
 from spark_analysis.statistics.verdict_words import BEYOND, FLOOR_MET, GOAL_MET, IMPROVED, REGRESSED, WITHIN_NOISE
 
-_VERDICTS = {"ratio": (IMPROVED, WITHIN_NOISE, REGRESSED), "goal": (GOAL_MET, FLOOR_MET, BEYOND)}
-# Values of `of` in the files of the first release.
-_FORMER_KINDS = {"void": "invalid", "left out": "skipped"}
+_VERDICTS = {"ratio": (IMPROVED, REGRESSED), "goal": (GOAL_MET, FLOOR_MET, BEYOND)}
+_REMOVED_KINDS = {"void": "invalid", "left out": "skipped"}
 _BOUNDS = ("at_most", "at_least")
 # The keys that each kind of gate evaluates, apart from name, of, verdict and unknown.
 _KEYS = {
@@ -43,15 +42,19 @@ class Gate(Strict):
     part: Literal["quiet", "fault"] = Field("quiet", description="of a ratio: before or during the fault")
     at_most: float | None = None
     at_least: float | None = None
-    verdict: list[str] = Field(
-        default_factory=list, description="the verdicts that pass; `within noise` has bounds of 10 % by default"
-    )
+    verdict: list[str] = Field(default_factory=list, description="the verdicts that pass")
     unknown: Literal["missed", "met"] = Field("missed", description="outcome where the report has no value")
 
     @model_validator(mode="after")
     def _fits(self) -> Gate:
         known = _VERDICTS.get(self.of, ())
         for verdict in self.verdict:
+            if verdict == WITHIN_NOISE and self.of == "ratio":
+                raise InvalidValue(
+                    ["verdict"],
+                    f"any noisy run is `{WITHIN_NOISE}`; replace the verdict by bounds, such as `at_most: 1.1` and "
+                    "`at_least: 0.91`",
+                )
             if verdict not in known:
                 raise ValueError(f"{self.of} has no verdict {verdict!r}; known: {', '.join(known) or 'none'}")
         if self.of == "goal" and not self.goal:
@@ -63,7 +66,9 @@ class Gate(Strict):
     @field_validator("of", mode="before")
     @classmethod
     def _current_kind(cls, value: object) -> object:
-        return _FORMER_KINDS.get(value.lower(), value) if isinstance(value, str) else value
+        if isinstance(value, str) and value.lower() in _REMOVED_KINDS:
+            raise ValueError(f"`{value}` was removed; write `of: {_REMOVED_KINDS[value.lower()]}`")
+        return value
 
     @field_validator("goal", mode="before")
     @classmethod

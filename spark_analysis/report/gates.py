@@ -15,17 +15,11 @@ from spark_analysis.statistics.stats import MIN_PAIRS
 from spark_analysis.statistics.verdict_words import (
     FLOOR_MET,
     GOAL_MET,
-    IMPROVED,
     NO_CONTROL,
     NOT_ENOUGH,
     NOT_HERE,
     NOT_SHOWN,
-    REGRESSED,
-    WITHIN_NOISE,
 )
-
-# A noisy run is "within noise" whatever the true ratio is, so that verdict passes only within this factor of 1.
-_WITHIN_NOISE_FACTOR = 1.1
 
 
 @dataclass(frozen=True)
@@ -112,8 +106,6 @@ def _in_run(gate: Gate, run: dict[str, Any]) -> Iterator[GateResult]:
 def _of_ratio(gate: Gate, run: str, plan: dict[str, Any], row: dict[str, Any]) -> GateResult:
     if row["not_shown"]:
         return GateResult(gate.name, run, row["not_shown"], False)
-    if row["verdict"] == WITHIN_NOISE and WITHIN_NOISE in gate.verdict:
-        gate = _with_default_bounds(gate)
     if gate.verdict:
         outcome = _by_verdict(gate, run, plan, row, gate.verdict, "")
         if not outcome.met or (gate.at_most is None and gate.at_least is None):
@@ -129,16 +121,6 @@ def _of_ratio(gate: Gate, run: str, plan: dict[str, Any], row: dict[str, Any]) -
     met = (gate.at_least is None or low >= gate.at_least) and (gate.at_most is None or high <= gate.at_most)
     widened = f", including noise {low:.3g} to {high:.3g}"
     return GateResult(gate.name, run, f"{_span(row)}{widened}{_requested(gate)}", met)
-
-
-def _with_default_bounds(gate: Gate) -> Gate:
-    """Adds a bound in each direction in which the gate has none and does not accept a change."""
-    bounds = {}
-    if gate.at_most is None and REGRESSED not in gate.verdict:
-        bounds["at_most"] = _WITHIN_NOISE_FACTOR
-    if gate.at_least is None and IMPROVED not in gate.verdict:
-        bounds["at_least"] = round(1 / _WITHIN_NOISE_FACTOR, 2)
-    return gate.model_copy(update=bounds)
 
 
 def _too_few(gate: Gate, run: str, plan: dict[str, Any], why: str) -> GateResult:

@@ -140,29 +140,18 @@ def test_a_bound_needs_a_control_and_the_interval_made_wider_by_its_noise() -> N
     assert "including noise 0.942 to 1.06" in met(1.04, at_most=1.05).observed
 
 
-def test_within_noise_passes_only_if_the_run_was_precise() -> None:
-    def met(low: float, high: float, noise: float | None, *verdicts: str, **bounds: float) -> bool:
-        report = document(ratio(1.0, low, high, "within noise", noise=noise))
-        return evaluated(report, of="ratio", verdict=["within noise", *verdicts], **bounds).met
-
-    assert met(0.98, 1.02, 1.01) and met(0.5, 1.02, 1.01, "improved") and met(0.98, 1.4, 1.01, at_most=1.5)
-    assert not met(0.5, 1.02, 1.01)
-    assert not met(0.98, 1.4, 1.01, "improved")
-    assert not met(0.98, 1.02, 1.3, "improved")
-    assert not met(0.98, 1.02, None, "improved")
-
-
-def test_a_gate_file_of_the_first_release_is_evaluated(tmp_path: Path) -> None:
-    path = tmp_path / "gates.yaml"
-    path.write_text(
-        "gates:\n"
-        "  - {name: folders, of: left out, at_most: 0}\n"
-        "  - {name: blocks, of: void, at_most: 1}\n"
-        "  - {name: tail, of: ratio, verdict: [improved, within noise]}\n"
-        "  - {name: control, of: ratio, verdict: [regressed]}\n"
-    )
-    results = gates.evaluate(gate_file.load(path), document(ratio(1.0, 0.98, 1.02, "within noise")))
-    assert {r.gate: r.met for r in results} == {"folders": False, "blocks": True, "tail": True, "control": False}
+@pytest.mark.parametrize(
+    ("gate", "replacement"),
+    [
+        ("of: left out, at_most: 0", "`of: skipped`"),
+        ("of: Void, at_most: 1", "`of: invalid`"),
+        ("of: ratio, verdict: [improved, within noise]", "`at_most: 1.1`"),
+    ],
+)
+def test_the_error_for_a_removed_word_names_its_replacement(tmp_path: Path, gate: str, replacement: str) -> None:
+    (tmp_path / "gates.yaml").write_text(f"gates:\n  - {{name: old, {gate}}}\n")
+    with pytest.raises(AnalysisError, match=replacement):
+        gate_file.load(tmp_path / "gates.yaml")
 
 
 def test_what_meets_the_goal_meets_a_gate_for_the_floor() -> None:

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from spark_analysis.report import document, render
-from spark_analysis.report.scorecard import table
+from spark_analysis.report.scorecard import goals, table
 from spark_analysis.report.scorecard.raw import completed
 from spark_analysis.tests import plain_counts
 from spark_analysis.tests.generated_bench import bench_run
@@ -44,14 +44,14 @@ def test_the_peak_is_compared_with_the_best_settings_of_either_side() -> None:
     equal = [(row["settings"], row["best_of"], row["ratios"]["acked_per_s"]["estimate"]) for row in data["equal"]]
     assert equal == [({}, [], 2), (LARGE, ["stock"], pytest.approx(0.9)), (SMALL, ["Rackspan"], pytest.approx(1.5))]
     assert verdicts(samples, "CPU per record at full speed") == [
-        ("both with batch.size=262144", 0.9, table.MET),
-        ("both with batch.size=65536", 1.2, table.MISSED),
+        ("both with batch.size=262144", 0.9, goals.MET),
+        ("both with batch.size=65536", 1.2, goals.MISSED),
     ]
 
 
 @pytest.mark.parametrize(
     ("rounds", "wire", "result", "verdict"),
-    [(3, 190, 0.95, table.MET), (3, 220, 1.1, table.MISSED), (2, 190, 0.95, table.TOO_FEW)],
+    [(3, 190, 0.95, goals.MET), (3, 220, 1.1, goals.MISSED), (2, 190, 0.95, goals.TOO_FEW)],
 )
 def test_one_setting_must_match_the_fastest_stock_in_all_three_figures(
     rounds: int, wire: int, result: float, verdict: str
@@ -74,7 +74,7 @@ def test_one_setting_must_match_the_fastest_stock_in_all_three_figures(
 def test_the_relay_is_compared_with_the_best_stock() -> None:
     rates = [("relay", RELAY, 4600), ("rackspan", {}, 2300), ("stock", {}, 2000), ("tuned", LARGE, 2400)]
     samples = [s for role, own, rate in rates for s in blocks("narrow", role, own, acked_per_s=rate)]
-    assert verdicts(samples, "Relay") == [("the defaults against batch.size=262144", 1.92, table.MET)]
+    assert verdicts(samples, "Relay") == [("the defaults against batch.size=262144", 1.92, goals.MET)]
 
 
 def test_bytes_follow_from_the_counters() -> None:

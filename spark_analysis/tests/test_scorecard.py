@@ -11,7 +11,7 @@ from pyspark.sql import SparkSession
 
 from spark_analysis.pipeline import write_report
 from spark_analysis.recompute import recompute
-from spark_analysis.report.scorecard import chart, table
+from spark_analysis.report.scorecard import chart, goals, table
 from spark_analysis.tests.generated import event, folder, write
 
 
@@ -22,11 +22,11 @@ def sample(load: str, role: str, number: int, **figures: float) -> dict[str, Any
 @pytest.mark.parametrize(
     ("ours", "control", "verdict"),
     [
-        ([400] * 6, 100, table.MET),
-        ([200] * 6, 100, table.MISSED),
-        ([400] * 5 + [200], 100, table.INCONCLUSIVE),
-        ([400] * 6, 150, table.INCONCLUSIVE),
-        ([400] * 5, 100, table.TOO_FEW),
+        ([400] * 6, 100, goals.MET),
+        ([200] * 6, 100, goals.MISSED),
+        ([400] * 5 + [200], 100, goals.INCONCLUSIVE),
+        ([400] * 6, 150, goals.INCONCLUSIVE),
+        ([400] * 5, 100, goals.TOO_FEW),
     ],
 )
 def test_a_verdict_holds_for_the_interval_and_the_control(ours: list[int], control: int, verdict: str) -> None:
@@ -61,7 +61,7 @@ def test_the_page_says_where_tuned_stock_wins_and_what_that_costs() -> None:
     search = {"load": "failover", "side": "stock", "rtt_ms": 20, "best": {"session": "500"}, "tries": [{}, {}]}
     failures = [{"text": "a try", "expected": True}, {"text": "a trial", "expected": False}]
     data = table.scorecard(samples, [search], failures, ["failover"])
-    assert data["rows"][0]["verdict"] == table.MET and len(data["missing"]) == 2 and data["failures"] == ["a trial"]
+    assert data["rows"][0]["verdict"] == goals.MET and len(data["missing"]) == 2 and data["failures"] == ["a trial"]
     assert "stall (1.20 s when tuned, compared with 1.90 s)" in " ".join(table.findings(data))
     _, (head, fenced), (_, searched) = table.tables(data)
     assert list(head[1:3]) == ["Rackspan: fencings", "Rackspan: leader moves"]

@@ -8,11 +8,7 @@ from typing import Any
 
 from spark_analysis.report.scorecard import price, variants
 from spark_analysis.report.scorecard.cells import CELLS, OTHER_LOADS, Cell, Result, planned
-from spark_analysis.report.scorecard.goals import INCONCLUSIVE as INCONCLUSIVE
-from spark_analysis.report.scorecard.goals import MET as MET
-from spark_analysis.report.scorecard.goals import MISSED as MISSED
-from spark_analysis.report.scorecard.goals import TOO_FEW as TOO_FEW
-from spark_analysis.report.scorecard.goals import goals
+from spark_analysis.report.scorecard.goals import INCONCLUSIVE, MET, MISSED, TOO_FEW, goals
 from spark_analysis.report.scorecard.price import Table
 from spark_analysis.report.scorecard.raw import Sample
 from spark_analysis.report.tuning import named
