@@ -1,10 +1,11 @@
 """The plots of the page as Vega-Lite specifications: values on hovering, and a strip to zoom all panels at once.
 
-Colours are CSS variables of the page. The pictures of charts.py and benchmark_charts.py show the same without a script.
+Colours are CSS variables of the page. vega.py also draws each as a picture, for print and pages without scripts.
 """
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
 from typing import Any
 
@@ -30,7 +31,7 @@ _STRIP = "drag here to zoom; double-click to reset"
 
 
 def outage(data: dict[str, Any], name: str) -> Spec:
-    """The panels of `charts.outage`, with a strip of all acknowledgements below."""
+    """Panels over time: records by outcome, latency, racks in the ISR, and a strip of all acknowledgements."""
     series, width = data["series"], data["bucket_s"]
     stock = series.get("stock", [])
     names = charts.fate_names([*series["fates"], *stock])
@@ -39,13 +40,14 @@ def outage(data: dict[str, Any], name: str) -> Spec:
     around = [_ends(end), _windows(data["windows"]), _marks(data["segments"])]
     ours, latency = ("Rackspan: ", "write latency") if stock else ("", "latency of acknowledged records")
     panels = [
-        _panel(150, f"{ours}records/s, by outcome", [*around, _bars(records, names)]),
+        _panel(150, f"{ours}records/s, by outcome", [*around, _bars(records, names), _peaks(records, width)]),
         _panel(120, f"{ours}{latency}, ms", [*around, *_latency(series, width)]),
     ]
     if stock:
-        bars = _bars(_records(stock, names, width), names)
+        of_stock = _records(stock, names, width)
+        bars = _bars(of_stock, names)
         bars["encoding"]["color"]["legend"] = None  # the next panel has it
-        panels.insert(0, _panel(150, "stock Kafka, same faults: records/s", [*around, bars]))
+        panels.insert(0, _panel(150, "stock Kafka, same faults: records/s", [*around, bars, _peaks(of_stock, width)]))
     if span := charts.span_within(series["span"], end):
         panels.append(_panel(60, f"{ours}fewest racks in any partition's ISR", [*around, _span(span, end)]))
     if events := charts.event_rows(data):
@@ -56,7 +58,7 @@ def outage(data: dict[str, Any], name: str) -> Spec:
 
 
 def fault(data: dict[str, Any], name: str) -> Spec:
-    """The panel of `benchmark_charts`' fault: median and maximum by the time records were due, with a strip to zoom."""
+    """One round's median and maximum by the time records were due, with a strip to zoom."""
     line = data["fault"]["timeline"]
     labels = {mode["role"]: mode["label"] for mode in data["modes"]}
     rows = [
@@ -82,6 +84,18 @@ def fault(data: dict[str, Any], name: str) -> Spec:
     ]
     strip = _strip([r for r in rows if r["mode"] == rows[0]["mode"]], "max", "at_s", max(ends), min(ends))
     return _spec(f"Latency around the fault, one round of {name}", [_panel(240, "latency, ms", layers), strip])
+
+
+def still(spec: Spec, width: int) -> Spec:
+    """The plot without its strip and zoom."""
+    *panels, strip = spec["vconcat"]
+    axis = strip["encoding"]["x"]
+    whole: list[Spec] = json.loads(
+        json.dumps(panels), object_hook=lambda part: axis["scale"] if part == _ZOOMED else part
+    )
+    for layer in whole[-1]["layer"]:
+        layer["encoding"]["x"]["title"] = axis["title"]
+    return spec | {"vconcat": [panel | {"width": width} for panel in whole], "config": _CONFIG | {"aria": False}}
 
 
 def _spec(description: str, panels: Sequence[Spec]) -> Spec:
@@ -227,6 +241,16 @@ def _bars(rows: Sequence[Spec], names: Sequence[str]) -> Spec:
         color=_coloured("outcome", [legend(name) for name in names], colours),
         tooltip=[_shown("outcome", "outcome"), _shown("records", "records"), _shown("begin_s", "from, s")],
     )
+
+
+def _peaks(rows: Sequence[Spec], width: float) -> Spec:
+    """The rates of the bars that are cut off, such as the answers that had waited for the end of an outage."""
+    tops = {round(row["begin_s"] / width): row["high"] for row in rows}
+    totals = [tops.get(bucket, 0.0) for bucket in range(max(tops, default=0) + 1)]
+    found = charts.peaks(totals, charts.rate_limit(totals))
+    labels = [{"at_s": round((bucket + 1) * width, 3), "label": f"{rate:,.0f}/s"} for bucket, rate in found]
+    mark = {"type": "text", "align": "left", "baseline": "top", "dx": 3, "color": _INK, "clip": True}
+    return _layer(labels, mark, x=_x("at_s", _ZOOMED), y={"value": 2}, text={"field": "label"})
 
 
 def _latency(series: dict[str, Any], width: float) -> list[Spec]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Container
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
@@ -34,8 +34,7 @@ _FILTERS: dict[str, Callable[..., Any]] = {
     "pretty": lambda value: json.dumps(value, indent=2, default=str),
 }
 
-# By the name of a picture: the part of the run that it is of, and its plot.
-_PLOTS = {"outage": ("outage", plots.outage), "fault": ("bench", plots.fault)}
+_PLOT_WIDTH = 900  # pixels
 
 
 @dataclass(frozen=True)
@@ -61,7 +60,7 @@ def page(document: dict[str, Any], drawn: Pictures | None = None) -> str:
     drawn = drawn or draw(document)
     pictures = {run: {name: Markup(svg) for name, svg in of_run.items()} for run, of_run in drawn.of_runs.items()}
     ratios = Markup(drawn.ratios)
-    drawn_again = {run["run_id"]: _plots(run, pictures[run["run_id"]]) for run in document["runs"]}
+    drawn_again = {run["run_id"]: _plots(run) for run in document["runs"]}
     program = Markup(vega.script()) if any(drawn_again.values()) else ""
     return rendered(
         _TEMPLATES / "report.html.j2",
@@ -94,15 +93,24 @@ def _ratios(document: dict[str, Any], width: float = forest.WIDE) -> str:
 def _pictures(run: dict[str, Any]) -> dict[str, str]:
     """The SVG text is made here from numbers and escaped labels, not taken from the run."""
     name = run["run_id"]
-    if run["outage"]:
-        return {} if "setups" in run["outage"] else {"outage": charts.outage(run["outage"], name)}
+    found = {key: _still(spec) for key, spec in _specifications(run).items()}
     if run["bench"]:
-        return benchmark_charts.pictures(run["bench"], name)
-    return scorecard_chart.pictures(run["scorecard"], name) if "scorecard" in run else {}
+        return benchmark_charts.pictures(run["bench"], name) | found
+    return scorecard_chart.pictures(run["scorecard"], name) if "scorecard" in run else found
 
 
-def _plots(run: dict[str, Any], pictures: Container[str]) -> dict[str, Markup]:
-    """The specifications of those pictures that the browser draws anew, with values and zoom, as text for a script."""
-    specs = {name: plot(run[part], run["run_id"]) for name, (part, plot) in _PLOTS.items() if name in pictures}
-    # "<" could end the script element.
-    return {name: Markup(json.dumps(spec).replace("<", "\\u003c")) for name, spec in specs.items()}
+def _specifications(run: dict[str, Any]) -> dict[str, plots.Spec]:
+    """The plots of a run, which the browser draws with values and zoom in the place of their pictures."""
+    if run["outage"]:
+        return {} if "setups" in run["outage"] else {"outage": plots.outage(run["outage"], run["run_id"])}
+    has_fault = run["bench"] and run["bench"]["fault"] and run["bench"]["fault"]["timeline"]
+    return {"fault": plots.fault(run["bench"], run["run_id"])} if has_fault else {}
+
+
+def _still(spec: plots.Spec) -> str:
+    return charts.inline(vega.picture(plots.still(spec, _PLOT_WIDTH)), spec["description"])
+
+
+def _plots(run: dict[str, Any]) -> dict[str, Markup]:
+    """The specifications as text for a script element, which "<" could end."""
+    return {name: Markup(json.dumps(spec).replace("<", "\\u003c")) for name, spec in _specifications(run).items()}

@@ -1,10 +1,12 @@
-"""The programs that draw the plots of a page: Vega, Vega-Lite and vega-embed as one script, which the page contains."""
+"""Draws plots: as pictures, and in the browser by Vega, Vega-Lite and vega-embed, which the page contains."""
 
 from __future__ import annotations
 
 import contextlib
+import re
 from importlib import metadata
 from pathlib import Path
+from typing import Any
 
 import vl_convert
 
@@ -12,6 +14,14 @@ from spark_analysis.atomic_files import write_aside
 from spark_analysis.home import build_folder
 
 _FOLDER = build_folder() / "vega"
+
+
+def picture(spec: dict[str, Any]) -> str:
+    """The plot as an SVG file."""
+    text: str = vl_convert.vegalite_to_svg(spec, allowed_base_urls=[])
+    # Vega numbers its clipping paths through all pictures of a process.
+    numbers: dict[str, int] = {}
+    return re.sub(r'(?:(?<=id=")|(?<=url\(#))clip\d+', lambda m: f"clip{numbers.setdefault(m[0], len(numbers))}", text)
 
 
 def script(folder: Path = _FOLDER) -> str:

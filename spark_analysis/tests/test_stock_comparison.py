@@ -8,7 +8,7 @@ from typing import Any
 from pyspark.sql import SparkSession
 
 from spark_analysis.input.folders import read_folder
-from spark_analysis.report import charts, document, plots
+from spark_analysis.report import document, plots, vega
 from spark_analysis.report.run_part import part_of
 from spark_analysis.tests.generated import MS, SECOND, ack, event, folder
 
@@ -47,5 +47,5 @@ def test_stock_has_its_own_panel_and_sentences(spark: SparkSession, tmp_path: Pa
 
     titles = [panel.get("title", "").split(":")[0] for panel in plots.outage(data, "run")["vconcat"]]
     assert titles[1:4] == ["stock Kafka, same faults", "Rackspan", "Rackspan"]
-    assert "stock Kafka, same faults" in charts.outage(data, "run")
+    assert "stock Kafka, same faults" in vega.picture(plots.still(plots.outage(data, "run"), 900))
     assert document.part(document.of_files(part.raw.facts, part.raw.tables)).data == part.data

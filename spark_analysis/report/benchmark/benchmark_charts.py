@@ -1,4 +1,4 @@
-"""Pictures of a benchmark: latency by percentile, latency saved, every block, and a fault over time."""
+"""Pictures of a benchmark: latency by percentile, latency saved, and every block."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 from matplotlib import pyplot as plt
 
-from spark_analysis.report.charts import SECOND, SHADE, STYLE, log_ms, mode_colour, svg
+from spark_analysis.report.charts import SECOND, STYLE, log_ms, mode_colour, svg
 from spark_analysis.statistics.counts import is_answered
 
 _TICKS = (0, 500, 750, 900, 950, 990, 995, 999, 999.5, 999.9)
@@ -17,8 +17,6 @@ _WIDTH = 6.0  # inches: the text stays legible when the picture is scaled to a p
 def pictures(data: dict[str, Any], name: str) -> dict[str, str]:
     """Pictures by name; one for which the run has no data is skipped."""
     found = {"nines": _nines(data, name), "shift": _shift(data, name), "blocks": _blocks(data, name)}
-    if data["fault"] and data["fault"]["timeline"]:
-        found["fault"] = _fault(data, name)
     return {key: picture for key, picture in found.items() if picture}
 
 
@@ -129,21 +127,3 @@ def _blocks(data: dict[str, Any], name: str) -> str:
         log_ms(axis)
         _legend(axis)
         return svg(figure, f"Median latency of every block of {name}")
-
-
-def _fault(data: dict[str, Any], name: str) -> str:
-    """One round: median (line) and maximum (points) of the latency by the time records were due, the fault shaded."""
-    line = data["fault"]["timeline"]
-    with plt.rc_context({**STYLE, "svg.hashsalt": name + "fault"}):
-        figure, axis = plt.subplots(figsize=(10, 3.6))
-        axis.axvspan(0, line["fault_s"], color=SHADE, linewidth=0, zorder=0)
-        for mode in data["modes"]:
-            rows = [r for r in line["points"] if r["role"] == mode["role"]]
-            x = [r["bucket"] * line["bucket_s"] for r in rows]
-            colour = mode_colour(data, mode["role"])
-            axis.plot(x, [r["p50_us"] / 1000 for r in rows], color=colour, linewidth=2, label=mode["label"])
-            axis.plot(x, [r["max_us"] / 1000 for r in rows], color=colour, linestyle="none", marker=".", markersize=3)
-        axis.set_xlabel("scheduled send time, in seconds since the fault began")
-        log_ms(axis)
-        _legend(axis)
-        return svg(figure, f"Latency around the fault, one round of {name}")
