@@ -12,10 +12,8 @@ from typing import Any
 
 from spark_analysis import installed_spark, own_files
 from spark_analysis.errors import DEFECT, ENVIRONMENT, OK, USAGE, AnalysisError
-from spark_analysis.input import programs
 from spark_analysis.locations import Location, location
 from spark_analysis.progress import timed
-from spark_analysis.report import gate_file
 from spark_analysis.summaries import comparison
 from spark_analysis.summaries import page as summary_page
 from spark_analysis.summaries.selection import Choices
@@ -143,16 +141,20 @@ def _run(options: argparse.Namespace) -> int:
         runs = options.runs or (line.strip() for line in sys.stdin if line.strip())
         return write_check(runs, options.out, min_racks=options.min_racks, master=options.master)
     if options.verb == "checker-version":
+        from spark_analysis.input import programs
+
         print(programs.checker_digest())
         return OK
     if options.verb == "lost":
         from spark_analysis.lost_records import lost
 
         return lost(options.run, options.bootstrap, options.master)
+    if options.verb == "report" and _report_summaries(options):
+        return OK
+    from spark_analysis.report import gate_file
+
     if options.verb == "gates":
         gate_file.load(options.file)
-        return OK
-    if options.verb == "report" and _report_summaries(options):
         return OK
     required = options.gate and gate_file.load(options.gate)
     from spark_analysis.report import gates

@@ -28,6 +28,8 @@ def select(master: str | None = None) -> None:
             sys.path[:] = path
             if "PYTHONPATH" in os.environ:
                 os.environ["PYTHONPATH"] = os.pathsep.join(_without(home, os.environ["PYTHONPATH"].split(os.pathsep)))
+            if not os.environ.get("SPARK_CONF_DIR"):  # Spark would otherwise look below the installed one.
+                os.environ["SPARK_CONF_DIR"] = str(Path(home, "conf").absolute())
             unused += [*_OF_ITS_HOME, *(_OF_ITS_CLUSTER if (master or "local").startswith("local") else ())]
     else:
         unused.append("SPARK_HOME")  # PySpark would use an empty value.

@@ -16,13 +16,13 @@ from dataclasses import dataclass
 from fnmatch import fnmatch
 from functools import cache
 from pathlib import Path
-from typing import Any, BinaryIO, NamedTuple, cast
+from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple, cast
 from urllib.parse import urlsplit
 
-import pyarrow as pa
-from pyarrow import fs
-
 from spark_analysis.errors import ENVIRONMENT, USAGE, AnalysisError
+
+if TYPE_CHECKING:  # Its import takes half a second, which a report on local summaries does not need.
+    from pyarrow import fs
 
 S3, HDFS = ("s3a", "s3"), ("hdfs", "viewfs")
 _ENDPOINT = ("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")
@@ -87,16 +87,16 @@ class RemotePath:
 
     def exists(self) -> bool:
         """Checks whether there is such a file or folder."""
-        return bool(self._info().type != fs.FileType.NotFound)
+        return bool(self._info().type.name != "NotFound")
 
     def is_dir(self) -> bool:
         """Checks whether there is such a folder; an object store has one where an object is below it."""
-        return bool(self._info().type == fs.FileType.Directory)
+        return bool(self._info().type.name == "Directory")
 
     def stat(self) -> Size:
         """The size in bytes. Raises FileNotFoundError."""
         info = self._info()
-        if info.type == fs.FileType.NotFound:
+        if info.type.name == "NotFound":
             raise FileNotFoundError(2, "no such file", str(self))
         return Size(info.size or 0)
 
@@ -107,6 +107,8 @@ class RemotePath:
 
     def iterdir(self) -> Iterator[RemotePath]:
         """Files and folders in this folder."""
+        from pyarrow import fs
+
         for info in self.system.get_file_info(fs.FileSelector(self.inside, allow_not_found=True)):
             yield self / info.base_name
 
@@ -253,16 +255,21 @@ def copy_files(folder: Location, to: Location) -> None:
 
 @cache
 def _file_system(root: str, store: str) -> fs.FileSystem:
+    from pyarrow import ArrowException, fs
+
     url = urlsplit(root)
     try:
         if url.scheme in S3:
             few = fs.AwsStandardS3RetryStrategy(max_attempts=3)
             return fs.S3FileSystem(endpoint_override=store or None, connect_timeout=10, retry_strategy=few)
+        if not url.netloc:  # Hadoop takes the name node from fs.defaultFS, as in Spark; from_uri would cut the slash.
+            return fs.HadoopFileSystem(f"{root}/", port=0)
         return fs.FileSystem.from_uri(f"{root}/")[0]
-    except (OSError, pa.ArrowException) as e:
+    except (OSError, ArrowException) as e:
         raise AnalysisError(
-            f"{root} cannot be read or written",
+            f"{root if url.netloc else root + '/'} cannot be read or written",
             observed=str(e).splitlines()[0],
-            do="for HDFS, install Hadoop here and set HADOOP_HOME and CLASSPATH (`hadoop classpath --glob`)",
+            do="for HDFS, install Hadoop here and set HADOOP_HOME and CLASSPATH (`hadoop classpath --glob`); "
+            "without a host, fs.defaultFS must name the cluster",
             code=ENVIRONMENT,
         ) from e

@@ -34,6 +34,13 @@ def test_the_settings_of_a_named_cluster_are_kept(other: str) -> None:
     assert [name for name in os.environ if name.startswith("SPARK")] == ["SPARK_CONF_DIR"]
 
 
+@pytest.mark.parametrize("master", ["yarn", "local[2]", None])
+def test_the_conf_folder_of_another_spark_is_kept_only_for_a_cluster(other: str, master: str | None) -> None:
+    del os.environ["SPARK_CONF_DIR"]
+    installed_spark.select(master)
+    assert os.environ.get("SPARK_CONF_DIR") == (str(Path(other).with_name("conf")) if master == "yarn" else None)
+
+
 def test_spark_submit_chooses_its_own_spark(other: str) -> None:
     os.environ["PYSPARK_GATEWAY_PORT"] = "1"
     installed_spark.select()

@@ -8,9 +8,10 @@ import sys
 from pathlib import Path
 
 import pytest
+from pyarrow import fs
 from pyspark.sql import SparkSession
 
-from spark_analysis.locations import spark_pattern, spark_url
+from spark_analysis.locations import location, spark_pattern, spark_url
 from spark_analysis.session import INTERPRETED, executor_python, local_settings
 
 # A host name of its own that no file and no server knows.
@@ -62,3 +63,13 @@ def test_only_the_smallest_input_is_interpreted(size: int, interpreted: bool, qu
     settings = local_settings(size)
     assert (INTERPRETED.items() <= settings.items()) == interpreted
     assert ("TieredStopAtLevel=1" in settings.get("spark.driver.extraJavaOptions", "")) == quick_jvm
+
+
+def test_hdfs_without_a_host_is_left_to_the_configuration_of_hadoop(monkeypatch: pytest.MonkeyPatch) -> None:
+    def connect(host: str, port: int) -> fs.FileSystem:
+        assert (host, port) == ("hdfs:///", 0)
+        return fs.LocalFileSystem()
+
+    monkeypatch.setattr(fs, "HadoopFileSystem", connect)
+    place = location(f"hdfs://{__file__}")
+    assert place.exists() and spark_url(place) == f"hdfs://{__file__}"
