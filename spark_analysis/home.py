@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import os
 import tomllib
 from importlib import metadata
 from pathlib import Path
+
+import platformdirs
 
 _PROJECT = Path(__file__).parents[1] / "pyproject.toml"
 _HAS_PROJECT = _PROJECT.with_name("build.gradle").is_file()
@@ -22,6 +23,4 @@ def build_folder() -> Path:
     """The project's `build` folder, or a folder in the user's cache if the analysis runs from site-packages."""
     if _HAS_PROJECT:
         return _PROJECT.with_name("build")
-    base = Path(os.environ.get("XDG_CACHE_HOME", ""))
-    # A Spark executor may have no home folder, and Path.home() would then raise an error.
-    return (base if base.is_absolute() else Path(os.environ.get("HOME", "/"), ".cache")) / "rackspan" / "analysis"
+    return platformdirs.user_cache_path("rackspan") / "analysis"

@@ -14,8 +14,9 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterator
 from pathlib import Path
+
+import psutil
 
 from spark_analysis.benchmarks.histories import NODES, write_history
 from spark_analysis.report import markdown_table
@@ -60,9 +61,9 @@ def one(scratch: Path, records: int, memory: str, seed: int, master: str | None)
     spent: dict[int, float] = {}
     with subprocess.Popen(command, env=os.environ | more, stdout=subprocess.PIPE, text=True) as process:
         while process.poll() is None:
-            tree = list(_tree(process.pid))
-            highest = max(highest, sum(map(_gigabytes, tree)))
-            spent |= {pid: _processor_seconds(pid) or spent.get(pid, 0.0) for pid in tree}
+            usage = _usage(process.pid)
+            highest = max(highest, sum(gigabytes for gigabytes, _ in usage.values()))
+            spent |= {pid: seconds for pid, (_, seconds) in usage.items()}
             time.sleep(0.2)
         out = process.stdout.read() if process.stdout else ""
     seconds = time.monotonic() - began
@@ -75,33 +76,14 @@ def one(scratch: Path, records: int, memory: str, seed: int, master: str | None)
     return bool(verdict["counts"] == planted)
 
 
-def _tree(pid: int) -> Iterator[int]:
-    """A process and all below it."""
-    yield pid
-    with contextlib.suppress(OSError):
-        for child in Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
-            yield from _tree(int(child))
-        for thread in Path(f"/proc/{pid}/task").iterdir():
-            if thread.name != str(pid):
-                for child in (thread / "children").read_text().split():
-                    yield from _tree(int(child))
-
-
-def _gigabytes(pid: int) -> float:
-    """Memory of a process, GiB; 0 for one that has just ended. Pages that several share count for each."""
-    try:
-        return int(Path(f"/proc/{pid}/statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 2**30
-    except (OSError, IndexError):
-        return 0.0
-
-
-def _processor_seconds(pid: int) -> float:
-    """Processor time of a process; 0 for one that has just ended."""
-    try:
-        fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
-    except (OSError, IndexError):
-        return 0.0
+def _usage(pid: int) -> dict[int, tuple[float, float]]:
+    """GiB of memory and processor seconds of a process and all below it. Shared pages count for each."""
+    found = {}
+    with contextlib.suppress(psutil.Error):
+        for process in (root := psutil.Process(pid), *root.children(recursive=True)):
+            with contextlib.suppress(psutil.Error):  # it has just ended
+                found[process.pid] = process.memory_info().rss / 2**30, sum(process.cpu_times()[:2])
+    return found
 
 
 if __name__ == "__main__":

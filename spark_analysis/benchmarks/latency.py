@@ -135,7 +135,7 @@ def _manifest(name: str) -> dict[str, Any]:
 
 
 def peak_mb(java_pid: int) -> float:
-    """Peak memory of Spark's JVM and this process so far, together."""
+    """Peak memory of Spark's JVM and this process so far, together. psutil does not report that peak on Linux."""
     total = 0
     for pid in (java_pid, "self"):
         lines = Path(f"/proc/{pid}/status").read_text().splitlines()
