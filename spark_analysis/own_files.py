@@ -1,8 +1,7 @@
 """Tells the files that the analysis wrote from the user's, so that only the former are replaced or deleted.
 
-Pages and pictures have common names, so their digests are listed in the output folder. A file that is not listed may
-come from an earlier release, and is recognized by its contents. Folders that are replaced as a whole are recognized by
-their layout.
+Pages and pictures have common names, so their digests are listed in the output folder. Folders that are replaced as a
+whole are recognized by their layout.
 """
 
 from __future__ import annotations
@@ -14,6 +13,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 
+from spark_analysis import limits
 from spark_analysis.atomic_files import locked, write_aside
 from spark_analysis.errors import USAGE, AnalysisError
 from spark_analysis.locations import Location, files, sha256
@@ -21,13 +21,6 @@ from spark_analysis.locations import Location, files, sha256
 LIST = ".rackspan-files.json"
 PAGES = ("report.json", "report.md", "report.html")
 CHECK_PAGES = ("check.json", "check.html")
-_SIGNATURES = {
-    "report.json": r'\A\{\n "(schema_version": \d+,\n "made_at"|kind": "summaries")',
-    "report.html": r"<title>Rackspan report",
-    "check.json": r'\A\{\n "runs": \[(\],\n "errors"|\n  \{\n   "verdict")',
-    "check.html": r"<title>(Check of|Fate of every|What became of every) acknowledged record",
-    "pictures": r"background: var\(--paper\);",
-}
 _TABLE = re.compile(r"[^/]+/run-\d+-part-[^/]+\.parquet")
 _CACHED = re.compile(r"(entry|part)\.json|counts/(facts\.json\.gz|\w+\.parquet)|tables/[^/]+/\.?(part-|_).+")
 
@@ -64,7 +57,7 @@ def require_files(out: Location, names: Iterable[str]) -> None:
         file = out / name
         if _is_link(file) or file.is_dir():
             raise _refusal(file)
-        if file.exists() and not (sha256(file) in listed[name] if name in listed else _has_signature(out, name)):
+        if file.exists() and sha256(file) not in listed.get(name, ()):
             raise _refusal(file)
 
 
@@ -111,24 +104,17 @@ def _names(folder: Location) -> Iterator[str]:
             yield found.name
 
 
-def _has_signature(out: Location, name: str) -> bool:
-    text = _text(out / name)
-    if name == "report.md":
-        runs = re.findall(r'"run_id": ("[^"]*")', _text(out / "report.json"))
-        headings = ["What these summaries cannot show", *map(json.loads, runs)]
-        return _has_signature(out, "report.json") and any(f"## {heading}\n" in text for heading in headings)
-    signature = _SIGNATURES.get(name.partition("/")[0])
-    return bool(signature and re.search(signature, text))
-
-
 def _listed(out: Location) -> dict[str, list[str]]:
-    with suppress(ValueError, TypeError):
-        return dict(json.loads(_text(out / LIST)))
+    with suppress(ValueError, TypeError, OSError):
+        return dict(limits.parsed(limits.text(out / LIST, limits.INDEX_MIB)))
     return {}
 
 
 def _text(file: Location) -> str:
-    return file.read_bytes().decode(errors="replace") if file.exists() and not file.is_dir() else ""
+    if not file.exists() or file.is_dir():
+        return ""
+    with file.open("rb") as data:
+        return data.read(limits.INDEX_MIB << 20).decode(errors="replace")
 
 
 def _is_link(place: Location) -> bool:
@@ -138,7 +124,7 @@ def _is_link(place: Location) -> bool:
 def _refusal(file: Location, option: str = "--out") -> AnalysisError:
     return AnalysisError(
         f"{file} would be overwritten or deleted",
-        observed="Rackspan did not write it, or it was changed afterwards",
+        observed="Rackspan has no record of writing it, or it was changed afterwards",
         do=f"move it away, or choose another folder with {option}",
         code=USAGE,
     )

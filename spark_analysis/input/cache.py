@@ -18,9 +18,9 @@ import pyarrow.parquet as pq
 import pyspark
 from pyspark.sql import DataFrame
 
-from spark_analysis import own_files
+from spark_analysis import limits, own_files
 from spark_analysis.atomic_files import locked, new_aside, take_place
-from spark_analysis.input import limits, programs, schemas
+from spark_analysis.input import programs, schemas
 from spark_analysis.input.folders import Folder
 from spark_analysis.input.kept_counts import FOLDER, Counts, folder_of, write_run
 from spark_analysis.locations import Location, below, files, sha256, spark_url

@@ -12,8 +12,9 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.parquet as pq
 
+from spark_analysis import limits
 from spark_analysis.errors import ENVIRONMENT, AnalysisError
-from spark_analysis.input import limits, schemas
+from spark_analysis.input import schemas
 from spark_analysis.input.expected_tables import expected_tables
 from spark_analysis.input.older_versions import upgraded
 from spark_analysis.locations import Location, below, files, fingerprint, parquet

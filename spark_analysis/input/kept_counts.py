@@ -19,10 +19,10 @@ import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
-from spark_analysis import own_files
+from spark_analysis import limits, own_files
 from spark_analysis.atomic_files import folder_aside
 from spark_analysis.errors import ENVIRONMENT, FAILED, USAGE, AnalysisError
-from spark_analysis.input import limits, programs
+from spark_analysis.input import programs
 from spark_analysis.locations import Location, copy_file, copy_files, files, parquet, sha256
 
 FOLDER, INDEX = "counts", "counts.json"

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Any
 
-from spark_analysis.input import limits
+from spark_analysis import limits
 from spark_analysis.summaries.summary import OPENMESSAGING, RECORD_SIZE, Summary, number, printable, unreadable
 
 _PUBLISH, _END_TO_END = "aggregatedPublishLatency", "aggregatedEndToEndLatency"

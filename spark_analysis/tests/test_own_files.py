@@ -57,21 +57,13 @@ def test_the_other_verbs_keep_them_too(tmp_path: Path) -> None:
     assert_refused(["check", str(DATA), "--out"], tmp_path, "check.html")
 
 
-def test_a_report_without_a_list_of_files_is_replaced(report: Path, tmp_path: Path) -> None:
-    """Earlier releases wrote no list."""
-    shutil.copytree(report / "counts", tmp_path / "counts")
-    earlier = {
-        "report.json": '{\n "schema_version": 2,\n "made_at": "",\n "runs": [{"run_id": "old"}]\n}\n',
-        "report.md": "## old\n",
-        "report.html": "<title>Rackspan report: old</title>",
-        "tables/ratios/run-0-part-0.parquet": "",
-    }
-    for name, text in (earlier | {"notes.txt": "mine"}).items():
-        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
-        (tmp_path / name).write_text(text)
+def test_a_report_is_replaced_only_with_its_list_of_files(report: Path, tmp_path: Path) -> None:
+    shutil.copytree(report, tmp_path, dirs_exist_ok=True)
+    (tmp_path / "notes.txt").write_text("mine")
     for arguments in (RECOMPUTE, SUMMARIES):
         assert cli.main([*arguments, "--out", str(tmp_path)]) == 0
-    assert (tmp_path / "notes.txt").read_text() == "mine" and not (tmp_path / "tables").exists()
+    (tmp_path / own_files.LIST).unlink()
+    assert_refused([*RECOMPUTE, "--out"], tmp_path, "notes.txt")
 
 
 def test_a_cache_beside_the_run_folders_does_not_replace_them(tmp_path: Path) -> None:
