@@ -95,7 +95,9 @@ def still(spec: Spec, width: int) -> Spec:
     )
     for layer in whole[-1]["layer"]:
         layer["encoding"]["x"]["title"] = axis["title"]
-    return spec | {"vconcat": [panel | {"width": width} for panel in whole], "config": _CONFIG | {"aria": False}}
+    # The viewer's font may be wider than the one with which the picture is laid out.
+    room = {"legend": _CONFIG["legend"] | {"columns": 3, "columnPadding": 50}, "padding": 12, "aria": False}
+    return spec | {"vconcat": [panel | {"width": width} for panel in whole], "config": _CONFIG | room}
 
 
 def _spec(description: str, panels: Sequence[Spec]) -> Spec:
@@ -249,7 +251,9 @@ def _peaks(rows: Sequence[Spec], width: float) -> Spec:
     totals = [tops.get(bucket, 0.0) for bucket in range(max(tops, default=0) + 1)]
     found = charts.peaks(totals, charts.rate_limit(totals))
     labels = [{"at_s": round((bucket + 1) * width, 3), "label": f"{rate:,.0f}/s"} for bucket, rate in found]
-    mark = {"type": "text", "align": "left", "baseline": "top", "dx": 3, "color": _INK, "clip": True}
+    is_late = f"datum.at_s > {0.85 * len(totals) * width}"  # its label would end beyond the panel
+    place = {"align": {"expr": f"{is_late} ? 'right' : 'left'"}, "dx": {"expr": f"{is_late} ? -12 : 3"}}
+    mark = {"type": "text", "baseline": "top", "color": _INK, "clip": True, **place}
     return _layer(labels, mark, x=_x("at_s", _ZOOMED), y={"value": 2}, text={"field": "label"})
 
 
