@@ -40,14 +40,14 @@ def outage(data: dict[str, Any], name: str) -> Spec:
     around = [_ends(end), _windows(data["windows"]), _marks(data["segments"])]
     ours, latency = ("Rackspan: ", "write latency") if stock else ("", "latency of acknowledged records")
     panels = [
-        _panel(150, f"{ours}records/s, by outcome", [*around, _bars(records, names), _peaks(records, width)]),
+        _panel(150, f"{ours}records/s, by outcome", [*around, _bars(records, names), *_peaks(records, width)]),
         _panel(120, f"{ours}{latency}, ms", [*around, *_latency(series, width)]),
     ]
     if stock:
         of_stock = _records(stock, names, width)
         bars = _bars(of_stock, names)
         bars["encoding"]["color"]["legend"] = None  # the next panel has it
-        panels.insert(0, _panel(150, "stock Kafka, same faults: records/s", [*around, bars, _peaks(of_stock, width)]))
+        panels.insert(0, _panel(150, "stock Kafka, same faults: records/s", [*around, bars, *_peaks(of_stock, width)]))
     if span := charts.span_within(series["span"], end):
         panels.append(_panel(60, f"{ours}fewest racks in any partition's ISR", [*around, _span(span, end)]))
     if events := charts.event_rows(data):
@@ -245,7 +245,7 @@ def _bars(rows: Sequence[Spec], names: Sequence[str]) -> Spec:
     )
 
 
-def _peaks(rows: Sequence[Spec], width: float) -> Spec:
+def _peaks(rows: Sequence[Spec], width: float) -> list[Spec]:
     """The rates of the bars that are cut off, such as the answers that had waited for the end of an outage."""
     tops = {round(row["begin_s"] / width): row["high"] for row in rows}
     totals = [tops.get(bucket, 0.0) for bucket in range(max(tops, default=0) + 1)]
@@ -254,7 +254,7 @@ def _peaks(rows: Sequence[Spec], width: float) -> Spec:
     is_late = f"datum.at_s > {0.85 * len(totals) * width}"  # its label would end beyond the panel
     place = {"align": {"expr": f"{is_late} ? 'right' : 'left'"}, "dx": {"expr": f"{is_late} ? -12 : 3"}}
     mark = {"type": "text", "baseline": "top", "color": _INK, "clip": True, **place}
-    return _layer(labels, mark, x=_x("at_s", _ZOOMED), y={"value": 2}, text={"field": "label"})
+    return [_layer(labels, mark, x=_x("at_s", _ZOOMED), y={"value": 2}, text={"field": "label"})] if labels else []
 
 
 def _latency(series: dict[str, Any], width: float) -> list[Spec]:
