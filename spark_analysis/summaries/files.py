@@ -128,7 +128,8 @@ def _reason_to_ignore(file: Path) -> str | None:
 
 def _names(paths: Sequence[Path]) -> dict[Path, str]:
     """The shortest end of each path that no other path has."""
-    names, left, length = {}, set(paths), 0
+    names: dict[Path, str] = {}
+    left, length = set(paths), 0
     while left:
         length += 1
         ends = Counter(path.parts[-length:] for path in left)
