@@ -30,6 +30,11 @@ _UNAVAILABLE = re.compile(
     re.MULTILINE,
 )
 
+_GRADLE_THREAD = "Test worker"
+_THREAD_NAMER = f"""public class ThreadNamer implements org.junit.platform.launcher.LauncherSessionListener {{
+    public ThreadNamer() {{ Thread.currentThread().setName("{_GRADLE_THREAD}"); }}
+}}"""
+
 
 class Overlay:
     """The tests of a custom build. Files that do not apply or compile are entered in the session's result."""
@@ -100,6 +105,18 @@ class Overlay:
         if texts := {source: text for source, text in texts.items() if source not in self._attempted_on_base}:
             self._attempted_on_base |= texts.keys()
             compile_sources(texts, self.class_path(self.base), self._base_folder, self.session)
+
+    def thread_namer(self, name: str) -> list[Path]:
+        """More class path for a class that expects the name of Gradle's thread. Raises OutOfTimeError."""
+        if not any(_GRADLE_THREAD.encode() in reader.data for reader in self.tests.lineage(name).values()):
+            return []
+        folder = self.session.work / "thread-namer"
+        if not folder.exists():
+            sources = {Source("", "ThreadNamer.java"): _THREAD_NAMER.encode()}
+            compile_sources(sources, self.tests.class_path(""), folder, self.session)
+            service = "META-INF/services/org.junit.platform.launcher.LauncherSessionListener"
+            write_files({service: b"ThreadNamer\n"}, folder)
+        return [folder]
 
     def obstacle(self, name: str) -> str:
         """The compiler's error for a source that the class needs; empty if there is none."""

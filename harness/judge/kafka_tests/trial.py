@@ -143,7 +143,7 @@ class Trial:
         seconds = self._session.remaining(limit)
         if distribution is self._overlay.base:
             self._overlay.refresh_base([self._internal_name])
-        path = self._overlay.class_path(distribution, self._module)
+        path = self._overlay.class_path(distribution, self._module) + self._overlay.thread_namer(self._internal_name)
         options = [f"--add-opens=java.base/java.{package}=ALL-UNNAMED" for package in _OPENED]
         options += () if self._listed.own_limit(self._name) and not methods else BRIEF
         if self._module == OWN_MODULE:

@@ -91,6 +91,7 @@ def test_the_tests_of_each_module_get_what_they_need(tmp_path: Path) -> None:
     plugins = "TestPlugins.pluginPath(); org.apache.http.impl.client.HttpClients.createMinimal().close();"
     patch = new_test(CONNECT, "PluginsOnDiskTest", plugins)
     patch += new_test(TESTS, "SettingsTest", 'new java.io.FileReader("../config/producer.properties").close();')
+    patch += new_test(TESTS, "ThreadTest", 'assert Thread.currentThread().getName().equals("Test worker");')
     patch += edited("kafka-clients", f"{TESTS}/requests/PushTelemetryRequestTest.java", "public class", "class")
 
     result = run_patch_tests(custom_build(tmp_path, [patch]), tmp_path, Progress())
