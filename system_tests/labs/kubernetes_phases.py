@@ -14,14 +14,14 @@ from system_tests.labs.judged_load import judged_load
 from system_tests.labs.kubernetes import Object
 from system_tests.labs.kubernetes_cluster import BROKERS, CONTROLLERS, WAIT, ZONES, Cluster, expect_failure
 from system_tests.labs.stage import SLOW, expect
-from system_tests.lib.releases import THIRD, release
+from system_tests.lib.releases import PREVIOUS, release
 
 _CLUSTER_ID = "u1f0mCSBTk6UBl3gqAEYdg"
 
 
 def install_release(cluster: Cluster, out: Path, progress: Progress) -> None:
-    """Installs the manifests and the image of 4.3.1-3, as its documentation says."""
-    old = release(THIRD)
+    """Installs the manifests and the image of the previous release, as its documentation says."""
+    old = release(PREVIOUS)
     cluster.lab.import_distribution(old)
     cluster.create_namespace()
     cluster.lab.kubectl("create", "configmap", "kafka-cluster-id", f"--from-literal=CLUSTER_ID={_CLUSTER_ID}")

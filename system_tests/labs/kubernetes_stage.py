@@ -26,7 +26,7 @@ from system_tests.labs.kubernetes_lab import FOLDER
 from system_tests.labs.kubernetes_security import secure
 from system_tests.labs.sandbox import Sandbox
 from system_tests.labs.stage import LabUnavailable, run_child, run_stage
-from system_tests.lib.releases import THIRD, has_release, release
+from system_tests.lib.releases import PREVIOUS, PREVIOUS_VERSION, has_release, release
 
 _CHART_TESTS = [f"harness/tests/distribution/test_chart{part}.py" for part in ("", "_options", "_guards", "_nodes")]
 # The namespace and the function of each phase. A phase needs the first one of its namespace.
@@ -81,12 +81,12 @@ def _test_chart(progress: Progress) -> None:
 
 
 def _run_in_lab(names: Sequence[str], results: Path, attach: bool, progress: Progress) -> None:
-    if not has_release(THIRD):
-        progress.note(f"skipped: the upgrade, because commit {THIRD} is not in the git history")
+    if not has_release(PREVIOUS):
+        progress.note(f"skipped: the upgrade, because commit {PREVIOUS} is not in the git history")
         names = [name for name in names if PHASES[name][0] != "manifests"]
     if "release" in names:
-        with progress.step("release 4.3.1-3"):
-            release(THIRD)  # The lab has no route to a registry.
+        with progress.step(f"release {PREVIOUS_VERSION}"):
+            release(PREVIOUS)  # The lab has no route to a registry.
     if names and attach:
         _enter(Sandbox(FOLDER), names, results)
     elif names:

@@ -22,6 +22,7 @@ from system_tests.labs.systemd_cluster import (
     readme_commands,
 )
 from system_tests.labs.systemd_machine import Machine
+from system_tests.lib.releases import PREVIOUS_VERSION
 
 CURRENT = "/lab/current.deb"
 RELEASED = "/lab/released.deb"
@@ -29,7 +30,7 @@ _AUTOPILOT = "rackspan-autopilot"
 _INTERNAL = ("__consumer_offsets", "__transaction_state")
 _SETTINGS = "/etc/rackspan-kafka/server.properties"
 
-# The package of 4.3.1-3 has one service, so three machines run three combined nodes.
+# Three machines run three combined nodes, which the other lab does not cover.
 _COMBINED = f"""
 printf '%s\\n' node.id=$BROKER_ID broker.rack=$RACK \\
   listeners=PLAINTEXT://$HOST:9092,CONTROLLER://$HOST:9093 advertised.listeners=PLAINTEXT://$HOST:9092 \\
@@ -102,7 +103,7 @@ def restart(cluster: SystemdCluster, out: Path, progress: Progress) -> None:
 
 
 def install_release(cluster: SystemdCluster, out: Path, progress: Progress) -> None:
-    """Installs the package of 4.3.1-3, with an autopilot on the first machine."""
+    """Installs the package of the previous release, with an autopilot on the first machine."""
     cluster.install(RELEASED)
     ids = readme_commands("A cluster in three racks")[0].replace("=101@", "=1@").replace(",10", ",")
     shared = cluster.machines[0].run(EXPORTS + ids)
@@ -122,7 +123,7 @@ def upgrade(cluster: SystemdCluster, out: Path, progress: Progress) -> None:
     first = cluster.machines[0]
     autopilot, settings = first.unit(_AUTOPILOT)["MainPID"], first.file(_SETTINGS).read_text()
     version = f"{HOME}/bin/rackspan-kafka.sh --version"
-    expect(first.run(version).startswith("rackspan-kafka 4.3.1-3:"), "release 4.3.1-3", first.run(version))
+    expect(first.run(version).startswith(f"rackspan-kafka {PREVIOUS_VERSION}:"), PREVIOUS_VERSION, first.run(version))
     for machine in cluster.machines:
         machine.copy(CURRENT, PACKAGE)
     with judged_load(cluster, "upgrade", out, progress, planned=True):

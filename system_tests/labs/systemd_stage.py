@@ -19,7 +19,7 @@ from system_tests.labs.sandbox import Sandbox
 from system_tests.labs.stage import run_child, run_stage
 from system_tests.labs.systemd_cluster import HOSTS, JVM, SystemdCluster
 from system_tests.labs.systemd_machine import create_machines, hosts_file
-from system_tests.lib.releases import THIRD, has_release, release
+from system_tests.lib.releases import PREVIOUS, has_release, release
 
 FOLDER = project_root() / "build" / "systemd-lab"
 # Each lab has new machines, on which its phases run in order.
@@ -49,14 +49,14 @@ def main() -> int:
 
 
 def _run_lab(name: str, results: Path, progress: Progress) -> None:
-    if name == "release" and not has_release(THIRD):
-        progress.note(f"skipped: the upgrade, because commit {THIRD} is not in the git history")
+    if name == "release" and not has_release(PREVIOUS):
+        progress.note(f"skipped: the upgrade, because commit {PREVIOUS} is not in the git history")
         return
     with Sandbox.running(FOLDER, progress) as box:
         with progress.step("packages built"):
             write_package(find("rackspan"), box.files / Path(phases.CURRENT).name)
             if name == "release":
-                write_package(release(THIRD), box.files / Path(phases.RELEASED).name, THIRD)
+                write_package(release(PREVIOUS), box.files / Path(phases.RELEASED).name, PREVIOUS)
             box.run("dpkg", "--install", phases.CURRENT, seconds=600)
         with progress.step("machines booted"):
             machines = create_machines(box, HOSTS, JVM)

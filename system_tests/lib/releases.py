@@ -19,9 +19,18 @@ from harness.distribution.locate import Distribution, find
 from harness.judge.kafka_tests.classes import artifacts
 from system_tests.lib.networks import Test
 
-THIRD = "18fb57f6"  # 4.3.1-3
-FOURTH = "51e7c603"  # 4.3.1-4
-FIFTH = "01aacb4d"  # 4.3.1-5
+UNVERSIONED = "first"  # the release without rackspan.version
+# The commit of every release, oldest first.
+COMMITS = {
+    UNVERSIONED: "d2a541629b",
+    "4.3.1-1": "261ad5f",
+    "4.3.1-2": "20069cf",
+    "4.3.1-3": "18fb57f6",
+    "4.3.1-4": "51e7c603",
+    "4.3.1-5": "01aacb4d",
+}
+# The only release whose nodes run beside those of this build.
+PREVIOUS_VERSION, PREVIOUS = list(COMMITS.items())[-1]
 _RESOLVED = Path("build", "artifacts.json")
 
 
@@ -38,6 +47,15 @@ def needs_release(commit: str) -> Callable[[Test], Test]:
         return skipped
 
     return mark
+
+
+def every_release(test: Test) -> Test:
+    """Runs a test with each key of COMMITS as its parameter `version`, and skips the releases that are missing."""
+    for version, commit in COMMITS.items():
+        test = parametrize(version=version)(test)
+        if not has_release(commit):
+            test = ignore(version=version)(test)
+    return test
 
 
 def has_release(commit: str) -> bool:

@@ -19,7 +19,6 @@ from system_tests.lib import controllers, outages
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.mounted_disks import set_log_dirs
 from system_tests.lib.outages import SECONDS
-from system_tests.lib.releases import THIRD, needs_release, release
 
 _READY = "ready"
 _BEHIND = "not ready: the broker is not yet in the ISR of "
@@ -129,21 +128,6 @@ class Readiness(RackTest):
             assert outages.leaderless(kafka) == ["orders-0"]
             _start(kafka, "b1")
             _wait(kafka, "b1", _READY)
-
-    @needs_release(THIRD)
-    def test_upgraded_nodes_become_ready_among_those_of_release_3(self) -> None:
-        """The active controller and the partition's leader run 4.3.1-3."""
-        current = self.spec("a:1").distribution
-        spec = self.spec("a:1,b:1", 3, distribution=str(release(THIRD).home), settings=PATIENT)
-        with self.racks(spec, outages.ALLOWED, shared=False) as kafka:
-            self.topics(kafka).create("orders", [[1, 2]])
-            (active,) = kafka.kafka.select("controller")
-            standby = next(node.name for node in kafka.kafka.select("controllers") if node.name != active.name)
-            kafka.kafka.stop([standby, "b1"])
-            _write(kafka, "orders")
-            kafka.kafka.start([standby, "b1"], distribution=current)
-            wait_for("both to be ready", lambda: _gauge(kafka, standby) == _gauge(kafka, "b1") == 1, SECONDS)
-            assert kafka.in_sync("orders") == {0: {1, 2}}
 
 
 def _variable(kafka: KafkaRacks, name: str) -> dict[str, str]:

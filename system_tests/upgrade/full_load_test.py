@@ -1,4 +1,4 @@
-"""A rolling upgrade from release 4.3.1-2 at level 3, while producers write as fast as they are acknowledged."""
+"""A rolling upgrade from the previous release at level 3, while producers write as fast as they are acknowledged."""
 
 from __future__ import annotations
 
@@ -10,16 +10,13 @@ from system_tests.lib.base import RackTest
 from system_tests.lib.bulk import SECONDS, BulkProducer, expect_once_in_order
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import TWO_RACKS
-from system_tests.lib.releases import needs_release, release
+from system_tests.lib.releases import PREVIOUS, needs_release, release
 
-PREVIOUS = "20069cf"
 RACKS = "a:1,b:1,c:1"
 ASSIGNMENT = [[1, 2, 3], [2, 3, 1], [3, 1, 2]]
 PARTITIONS = list(range(len(ASSIGNMENT)))
 TOPICS: dict[str, dict[str, str]] = {"all": {}, "quorum": {"acks_all_scope": "min.insync.replicas"}}
 REQUEST_BYTES = 2000  # each producer always has five requests in flight
-# With the default buffers of the previous release, a restarted broker would need minutes to catch up.
-BUFFERS = {"socket.send.buffer.bytes": -1, "replica.socket.receive.buffer.bytes": -1}
 
 
 class FullLoadUpgrade(RackTest):
@@ -37,7 +34,6 @@ class FullLoadUpgrade(RackTest):
             backend="netns",
             links={"default": "100ms"},
             profile="kafka-defaults",
-            settings=BUFFERS,
         )
         with self.racks(spec, outages.ALLOWED, shared=False) as kafka:
             cluster = kafka.kafka

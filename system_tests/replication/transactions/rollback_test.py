@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Any
 
 from harness.admin.topics import MIN_RACKS
@@ -13,7 +12,6 @@ from harness.ducktape_support.kafka_service import KafkaRacks
 from system_tests.lib import expect, outages
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.kafka_racks import TO_STOCK
-from system_tests.lib.releases import THIRD, needs_release, release
 from system_tests.lib.transactions import LONGEST_TIMEOUT, SECONDS, Transactions, begun, ended, expect_committed
 
 SWITCH = "transaction.pipelining.enable"
@@ -34,16 +32,7 @@ class Rollback(RackTest):
     """Java clients use transaction version 2, and librdkafka the older protocol. Both keep transactions open."""
 
     def test_to_stock(self) -> None:
-        """The level drops to 0 in the middle of the transactions."""
-        self.roll_back("stock", lambda kafka: kafka.tool(*TO_STOCK, "--remove", seconds=SECONDS))
-
-    @needs_release(THIRD)
-    def test_to_release_3(self) -> None:
-        """The cluster stays at level 3, and keeps a setting that the release does not know."""
-        self.roll_back(str(release(THIRD).home), lambda kafka: None)
-
-    def roll_back(self, distribution: str, prepare: Callable[[KafkaRacks], object]) -> None:
-        """Flips the switch, restarts every node with `distribution`, and checks the outcome of each transaction."""
+        """The level drops to 0 in the middle of the transactions, and each of them keeps its outcome."""
         with self.racks(self.spec("a:1,b:1,c:1", settings=SETTINGS), outages.ALLOWED, shared=False) as kafka:
             for topic in ("source", "copies", "numbers", "long", "held"):
                 self.topics(kafka).create(topic, ROTATED, min_insync_replicas=2)
@@ -58,10 +47,10 @@ class Rollback(RackTest):
             with Transactions(kafka.bootstrap, "numbers", len(ROTATED), size=10) as numbers:
                 numbers.wait_commits(2)
                 self.flip_switch(kafka, job)
-                prepare(kafka)
+                kafka.tool(*TO_STOCK, "--remove", seconds=SECONDS)
                 for name in ("a1", "ctrl-1", "b1", "c1"):
                     kafka.kafka.stop(name)
-                    kafka.kafka.start(name, distribution=distribution)
+                    kafka.kafka.start(name, distribution="stock")
                     kafka.kafka.wait_in_sync(SECONDS)
                     keeps_committing(job)
             numbers.expect_outcomes()

@@ -10,4 +10,5 @@ failover:
     - ../../upgrade/full_load_test.py
     - ../../upgrade/older_stock_test.py
     - ../../upgrade/release_test.py
+    - ../../upgrade/stored_data_test.py
     - ../../upgrade/unversioned_test.py

@@ -7,6 +7,7 @@ racks:
     - ../../upgrade/full_load_test.py
     - ../../upgrade/older_stock_test.py
     - ../../upgrade/release_test.py
+    - ../../upgrade/stored_data_test.py  # Its cases are adjacent, so a shard builds at most one of their releases.
     - ../../upgrade/unversioned_test.py
   excluded:
     - ../../rack_outage/sites  # acks.yml has it

@@ -7,6 +7,7 @@ racks_short:
     - ../../upgrade/full_load_test.py
     - ../../upgrade/older_stock_test.py
     - ../../upgrade/release_test.py
+    - ../../upgrade/stored_data_test.py
     - ../../upgrade/unversioned_test.py
   excluded:
     - ../../rack_outage/sites  # acks_short.yml has it
@@ -29,6 +30,7 @@ racks_short:
     - ../../rack_outage/uneven_racks_test.py  # acks/min_racks_test
     - ../../rack_outage/waiting_test.py  # markers_test
     - ../../upgrade/release_test.py  # level_test
+    - ../../upgrade/stored_data_test.py  # release_test, of which selected.yml has one test
     - ../../upgrade/unversioned_test.py  # LevelChangesTest and NodeRulesTest, of JUnit
     - ../../rack_outage/moved_racks_test.py  # one of its tests is below
 single_tests:
