@@ -10,7 +10,8 @@ from pathlib import Path
 
 from junitparser import Failure, Skipped, TestCase
 
-from harness.cli.output import ConsoleProgress, announce_end
+from harness.cli.interrupt_notice import announce_end
+from harness.cli.output import ConsoleProgress
 from harness.cli.system_packages import BUILD, LAB, install
 from harness.common.errors import Exit, RackspanError
 from harness.common.paths import project_root
