@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import hashlib
 import os
 import re
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -34,9 +36,21 @@ def bare(tmp_path: Path) -> Path:
 
 def _run(path: Path) -> subprocess.CompletedProcess[str]:
     env = {"PATH": str(path), "HOME": os.environ["HOME"]}
-    return subprocess.run(
-        [str(project_root() / "rackspan"), "ls"], env=env, capture_output=True, text=True, timeout=60, check=False
-    )
+    for name in ("rackspan", "requirements.lock"):
+        shutil.copy(project_root() / name, path.parent)
+    command = [path.parent / "rackspan", "ls"]
+    return subprocess.run(command, env=env, capture_output=True, text=True, timeout=60, check=False)
+
+
+def test_a_complete_environment_needs_no_other_python_until_the_lock_changes(bare: Path, tmp_path: Path) -> None:
+    python = tmp_path / ".venv" / "bin" / "python"
+    python.parent.mkdir(parents=True)
+    python.write_text("#!/bin/bash\necho 3.11\n")
+    python.chmod(0o755)
+    digest = hashlib.sha256((project_root() / "requirements.lock").read_bytes()).hexdigest()
+    for stamp, code in ((digest, Exit.OK), ("0" * 64, Exit.ENVIRONMENT)):
+        (tmp_path / ".venv" / "stamp").write_text(f"3.11 {stamp}  -")
+        assert _run(bare).returncode == code
 
 
 def test_what_is_missing_is_named_exactly(bare: Path) -> None:
