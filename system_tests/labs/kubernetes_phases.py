@@ -34,6 +34,8 @@ def upgrade(cluster: Cluster, out: Path, progress: Progress) -> None:
     before = cluster.pods()
     with judged_load(cluster, "upgrade", out, progress, planned=True), progress.step("pods replaced"):
         cluster.apply_manifests(CONFIG / "kubernetes")
+        brokers = "app.kubernetes.io/component=broker,app.kubernetes.io/name=kafka"
+        cluster.lab.kubectl("annotate", "statefulset", "-l", brokers, "rackspan.io/defaults=6")
         cluster.lab.kubectl("rollout", "status", "deployment/kafka-roller", seconds=SLOW)
         expect(not cluster.unready(), "ready pods once the roller is ready", cluster.unready())
     for name, pod in cluster.pods().items():
