@@ -38,7 +38,7 @@ def _run(path: Path) -> subprocess.CompletedProcess[str]:
     env = {"PATH": str(path), "HOME": os.environ["HOME"]}
     for name in ("rackspan", "requirements.lock"):
         shutil.copy(project_root() / name, path.parent)
-    command = [path.parent / "rackspan", "ls"]
+    command = [str(path.parent / "rackspan"), "ls"]
     return subprocess.run(command, env=env, capture_output=True, text=True, timeout=60, check=False)
 
 
