@@ -62,6 +62,8 @@ def test_each_distribution_knows_its_own_settings() -> None:
         "broker.early.fencing.timeout.ms",
         "leader.isolation.handover.enable",
         "transaction.pipelining.enable",
+        "sasl.oauthbearer.allow.unverified.issuer",
+        "sasl.oauthbearer.allow.unverified.audience",
     }
     assert not stock.keys() - ours.keys()
     assert ours["min.insync.racks"] == stock["min.insync.replicas"] == "cluster-wide"

@@ -97,7 +97,9 @@ def test_selectors_names_and_ports_fit_each_other() -> None:
         template, spec = found["spec"]["template"], found["spec"]["template"]["spec"]
         labels, container = template["metadata"]["labels"], spec["containers"][0]
         component = labels["app.kubernetes.io/component"]
-        assert found["spec"]["selector"]["matchLabels"] == labels
+        assert found["spec"]["selector"]["matchLabels"] == {
+            k: v for k, v in labels.items() if k != "rackspan.io/defaults"
+        }
         apart = spec["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"][0]
         budget = named("PodDisruptionBudget")[f"kafka-{component}s"]["spec"]["selector"]["matchLabels"]
         service = named("Service")[found["spec"]["serviceName"]]["spec"]

@@ -49,7 +49,7 @@ def test_settings_have_their_type_and_default() -> None:
 
 
 def test_broker_settings_have_their_type_and_default() -> None:
-    source = "\n".join(_java("common/*Configs").values())
+    source = "\n".join(_java("config/*Configs").values())
     defined = re.findall(r"\.define\((\w+), ConfigDef\.Type\.(\w+), (\w+),", source)
     expected = {re.findall(rf'{name} = "(.+)";', source)[0]: [kind.lower(), value] for name, kind, value in defined}
     documented = {row[0]: row[1:3] for row in table_rows(read("docs/reference/configuration.md"), "Broker setting")}
