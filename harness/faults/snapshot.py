@@ -22,8 +22,9 @@ def take_snapshot(cluster: KafkaCluster, targets: Targets, *, events: Events | N
 def roll_back(node: KafkaNode) -> None:
     """Takes a stopped node back to its snapshot. Files that still exist keep their inodes. Raises RackspanError."""
     data, snapshot = shlex.quote(node.data_dir), shlex.quote(_snapshot(node))
-    newer = f"cd {data} && find . -mindepth 1 ! -exec test -e {snapshot}/{{}} ';' -prune -exec rm -rf {{}} +"
-    node.host.run(["sh", "-c", f"{newer} && cp -a {snapshot}/. . && sync --file-system ."])
+    listed = f"(find . -print0 && cd {snapshot} && find . -print0 && find . -print0)"  # only newer files occur once
+    newer = f"cd {data} && {listed} | LC_ALL=C sort -z | LC_ALL=C uniq -zu | xargs -0 rm -rf"
+    node.host.run(["sh", "-c", f"test -d {snapshot} && {newer} && cp -a {snapshot}/. . && sync --file-system ."])
     node.host.remove(_snapshot(node))
 
 
