@@ -20,12 +20,11 @@ public final class VerifiedClaims {
     }
 
     /** Adds the two settings that lift the requirement. They have the names of Kafka 4.4. */
-    public static ConfigDef define(ConfigDef settings) {
+    public static void define(ConfigDef settings) {
         for (String claim : List.of("issuer", "audience")) {
             settings.define(ALLOWED + claim, ConfigDef.Type.BOOLEAN, false, ConfigDef.Importance.LOW,
                 "Lets a listener validate signed tokens although " + EXPECTED + claim + " is not set.");
         }
-        return settings;
     }
 
     /** @throws ConfigException if a claim is neither verified nor explicitly left open */
