@@ -29,6 +29,7 @@ _CHECKED = (
     "min.insync.racks.strict.placement",
     "min.insync.replicas.inconsistent.action",
     "acks.all.scope",
+    "flush.before.ack",
 )
 
 

@@ -7,5 +7,6 @@ ONLY_AS_DEFAULT = frozenset(
         "min.insync.racks.strict.placement",
         "min.insync.replicas.inconsistent.action",
         "acks.all.scope",
+        "flush.before.ack",
     }
 )

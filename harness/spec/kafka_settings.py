@@ -27,6 +27,7 @@ RACKSPAN_ONLY = frozenset(
         "min.insync.racks.degrade",
         "min.insync.replicas.inconsistent.action",
         "acks.all.scope",
+        "flush.before.ack",
         "max.decompressed.message.bytes",  # stock Kafka has it from 4.3.2
     }
 )

@@ -8,7 +8,7 @@ from typing import Any
 FEATURE = "rackspan.version"
 
 # What brings each level, the highest first: a new cluster is at the highest that its distribution has.
-_BROUGHT_BY = {3: "fetch-stream.patch", 2: "electable-set.patch", 1: "rackspan-version.patch"}
+_BROUGHT_BY = {4: "flush-setting.patch", 3: "fetch-stream.patch", 2: "electable-set.patch", 1: "rackspan-version.patch"}
 
 
 def at_level(level: int) -> dict[str, Any]:

@@ -49,6 +49,7 @@ def test_each_distribution_knows_its_own_settings() -> None:
         "min.insync.racks.strict.placement",
         "min.insync.racks.shadow",
         "acks.all.scope",
+        "flush.before.ack",
         "max.decompressed.message.bytes",
         "min.insync.replicas.inconsistent.action",
         "produce.read.ahead.enable",

@@ -317,8 +317,10 @@ def test_only_a_distribution_with_levels_has_producers_with_acks_min_insync_repl
 
 def test_a_new_cluster_is_at_the_highest_level_of_its_distribution() -> None:
     patches = find("rackspan").patches
-    assert formatted_level({}, patches) == 3
-    earlier = [p for p in patches if p != "fetch-stream.patch"]
+    assert formatted_level({}, patches) == 4
+    previous = [p for p in patches if p != "flush-setting.patch"]
+    assert formatted_level({}, previous) == 3
+    earlier = [p for p in previous if p != "fetch-stream.patch"]
     assert formatted_level({}, earlier) == 2
     assert formatted_level({}, [p for p in earlier if p != "electable-set.patch"]) == 1
     assert formatted_level({}, []) == 0

@@ -78,7 +78,7 @@ final class RackRulesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 1, 2, 3})
+    @ValueSource(ints = {0, 1, 2, 3, 4})
     void aDegradeChangesTheMinimumAndNoRule(int level) {
         for (String own : List.of("1", "2", "")) {
             image = MetadataImage.EMPTY;
@@ -94,13 +94,15 @@ final class RackRulesTest {
     @Test
     void rulesGoByTheLevelAndByTheTopicsThatRequireRacks() {
         Set<Rule> everywhere = Set.of(Rule.ELECTABLE_SETS, Rule.DISK_RESERVE, Rule.STREAM_SUPPORT);
-        replay(level(3));
+        replay(level(4));
         assertEquals(everywhere, applying("t"));
         replay(racks(ConfigResource.Type.TOPIC, "t", "2"));
         assertEquals(Set.of(Rule.values()), applying("t"));
         assertEquals(EnumSet.complementOf(EnumSet.of(Rule.DUPLICATE_GUARDS, Rule.FETCH_STREAMS, Rule.READ_AHEAD,
-            Rule.EARLY_REMOVAL, Rule.RELAY, Rule.RECEIVE_BUFFERS, Rule.EARLY_FAILOVER, Rule.STALE_LEADER)),
+            Rule.EARLY_REMOVAL, Rule.RELAY, Rule.RECEIVE_BUFFERS, Rule.EARLY_FAILOVER, Rule.STALE_LEADER, Rule.DURABLE_ACKS)),
             applying("plain"));
+        replay(level(3));
+        assertEquals(EnumSet.complementOf(EnumSet.of(Rule.DURABLE_ACKS)), applying("t"));
         replay(level(2));
         assertEquals(Set.of(Rule.DUPLICATE_GUARDS, Rule.COORDINATOR_LOOKUP, Rule.ELECTABLE_SETS), applying("t"));
         replay(level(1));

@@ -8,6 +8,7 @@ import org.apache.kafka.common.requests.ApiError;
 
 import io.rackspan.common.Degrade;
 import io.rackspan.common.RackspanVersion;
+import io.rackspan.common.Rule;
 
 import java.util.Collection;
 import java.util.Map;
@@ -26,7 +27,8 @@ public final class LevelSettings {
     private static final int NAMED = 20;
 
     /** The settings of which only the topic's value and the cluster default count, with what is in force from level 1 on without these. */
-    public static final Map<String, String> DEFAULTS = new TreeMap<>(Map.of(MIN_RACKS, "1", ACTION, "reject", SCOPE, "isr", STRICT, "false"));
+    public static final Map<String, String> DEFAULTS = new TreeMap<>(Map.of(MIN_RACKS, "1", ACTION, "reject", SCOPE, "isr", STRICT, "false",
+        Flushing.NAME, ""));
 
     private LevelSettings() {
     }
@@ -41,14 +43,23 @@ public final class LevelSettings {
             return true;
         if (name.equals(STRICT))
             return isStrict(value);
+        if (name.equals(Flushing.NAME))
+            return Flushing.isOn(value);
         if (name.equals(SHADOW))
             return number(value) > 0;
         return name.equals(SCOPE) && value.trim().equals("min.insync.replicas");
     }
 
-    /** True if level 0 behaves differently than this value says, whether or not it accepts the value. */
-    public static boolean differsFromStock(String name, String value) {
-        return needsLevel(name, value) || name.equals(ACTION) && value.trim().equals("reject");
+    /** The lowest level that enforces this value. */
+    public static int firstLevel(String name, String value) {
+        if (!needsLevel(name, value))
+            return 0;
+        return name.equals(Flushing.NAME) ? Rule.DURABLE_ACKS.firstLevel() : 1;
+    }
+
+    /** True if this level is too low to behave as the value says, whether or not it accepts the value. */
+    public static boolean isAbove(short level, String name, String value) {
+        return firstLevel(name, value) > level || level == 0 && name.equals(ACTION) && value.trim().equals("reject");
     }
 
     /**
@@ -77,7 +88,7 @@ public final class LevelSettings {
 
     /** True if two values of one of the {@link #DEFAULTS} mean the same. */
     public static boolean areEqual(String name, String one, String other) {
-        return name.equals(MIN_RACKS) ? number(one) == number(other) : one.trim().equals(other.trim());
+        return name.equals(MIN_RACKS) ? number(one) == number(other) : one.trim().equalsIgnoreCase(other.trim());
     }
 
     /** The refusal of a record, or no error. */
@@ -87,11 +98,18 @@ public final class LevelSettings {
         if (level > 0 && record.name().equals(STRICT) && isStrict(record.value()) && record.resourceType() == ConfigResource.Type.BROKER.id() &&
             !record.resourceName().isEmpty())
             return new ApiError(Errors.INVALID_CONFIG, STRICT + "=true would not be enforced for a single broker. Set it on a topic or as the cluster default.");
-        if (level > 0 || !needsLevel(record.name(), record.value()))
+        if (record.name().equals(Flushing.NAME) && record.value() != null) {
+            if (!Flushing.isOn(record.value()) && !Flushing.isOff(record.value())) // A request to a controller passes no broker
+                return new ApiError(Errors.INVALID_CONFIG, Flushing.NAME + " must be true, false or empty, not " + record.value() + ".");
+            if (record.resourceType() == ConfigResource.Type.BROKER.id() && !record.resourceName().isEmpty())
+                return new ApiError(Errors.INVALID_CONFIG, Flushing.NAME + " would not be enforced for a single broker. Set it on a topic or as the cluster default.");
+        }
+        int firstLevel = firstLevel(record.name(), record.value());
+        if (level >= firstLevel)
             return ApiError.NONE;
         return new ApiError(Errors.INVALID_CONFIG, record.name() + "=" + record.value() + " cannot be set for " +
             words(new ConfigResource(ConfigResource.Type.forId(record.resourceType()), record.resourceName())) + ": it requires " +
-            RackspanVersion.FEATURE_NAME + " 1 or later, but the cluster is at level " + level + ". " + RackspanVersion.howToRaise());
+            RackspanVersion.FEATURE_NAME + " " + firstLevel + " or later, but the cluster is at level " + level + ". " + RackspanVersion.howToRaise());
     }
 
     public static String words(ConfigResource resource) {

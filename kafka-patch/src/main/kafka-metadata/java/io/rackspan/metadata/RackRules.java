@@ -37,6 +37,7 @@ public final class RackRules {
     private final boolean requiresRacks;
     private final boolean quorumScope;
     private final boolean anyQuorumScope;
+    private final Flushing flushing;
     private final Object identity = new Object();
 
     private RackRules(short level, ConfigurationsImage configs, Map<String, String> defaults,
@@ -53,6 +54,16 @@ public final class RackRules {
         this.quorumScope = LevelSettings.needsLevel(LevelSettings.SCOPE, clusterDefault(LevelSettings.SCOPE, null));
         this.anyQuorumScope = quorumScope || configs != null &&
             configs.resourceData().values().stream().anyMatch(config -> LevelSettings.needsLevel(LevelSettings.SCOPE, config.data().get(LevelSettings.SCOPE)));
+        this.flushing = Rule.DURABLE_ACKS.isAvailable(level) ? Flushing.of(level, topicSettings(configs), defaults) : Flushing.NONE;
+    }
+
+    private static Map<String, Map<String, String>> topicSettings(ConfigurationsImage configs) {
+        Map<String, Map<String, String>> topics = new HashMap<>();
+        configs.resourceData().forEach((resource, config) -> {
+            if (resource.type() == ConfigResource.Type.TOPIC)
+                topics.put(resource.name(), config.data());
+        });
+        return topics;
     }
 
     /** The rules in a cache. Kafka's own tests pass mocks, which have none. */
@@ -65,12 +76,22 @@ public final class RackRules {
     }
 
     public boolean applies(Rule rule, String topic) {
-        return rule.applies(level, requiresRacks && declaredRacks(topic) > 1, requiresRacks);
+        return rule == Rule.DURABLE_ACKS ? isFlushed(topic) : rule.applies(level, requiresRacks && declaredRacks(topic) > 1, requiresRacks);
     }
 
     /** True if the rule applies to some topic. */
     public boolean applies(Rule rule) {
-        return rule.applies(level, requiresRacks, requiresRacks);
+        return rule == Rule.DURABLE_ACKS ? flushesAny() : rule.applies(level, requiresRacks, requiresRacks);
+    }
+
+    /** True if the replicas of this topic confirm only flushed records; see {@link Flushing}. */
+    public boolean isFlushed(String topic) {
+        return flushing.includes(topic);
+    }
+
+    /** True if some topic is flushed, or a new one would be. */
+    public boolean flushesAny() {
+        return flushing.includesAny();
     }
 
     /** These rules if the level and the configurations are still the same, else new ones. */

@@ -16,15 +16,15 @@ import java.util.function.ToIntFunction;
 
 /**
  * The values in a node's server.properties that protect records, and so must not be ignored. Only a cluster default is
- * enforced, so such a value becomes one when the cluster is new or leaves level 0, and otherwise stops its node. The
- * other settings of {@link LevelSettings#DEFAULTS} are strictest at their built-in defaults.
+ * enforced, so such a value becomes one when the cluster is new or reaches the value's level, and otherwise stops its
+ * node. The other settings of {@link LevelSettings#DEFAULTS} are strictest at their built-in defaults.
  *
  * <p>A broker registers each value as the highest version of a feature, which every controller stores. The active
  * controller therefore knows it right after a failover, and while the broker is down.
  */
 public final class StaticDefaults {
 
-    public static final List<String> NAMES = List.of(LevelSettings.MIN_RACKS, LevelSettings.STRICT);
+    public static final List<String> NAMES = List.of(LevelSettings.MIN_RACKS, LevelSettings.STRICT, Flushing.NAME);
     private static final String FEATURE_PREFIX = "rackspan.static.";
 
     private StaticDefaults() {
@@ -42,11 +42,18 @@ public final class StaticDefaults {
         return found;
     }
 
+    /** Those of the values that this level enforces. */
+    public static SortedMap<String, String> at(short level, Map<String, String> values) {
+        SortedMap<String, String> enforced = new TreeMap<>(values);
+        enforced.entrySet().removeIf(value -> LevelSettings.firstLevel(value.getKey(), value.getValue()) > level);
+        return enforced;
+    }
+
     /** The values that a broker has registered, given the highest version of each feature or 0. */
     public static SortedMap<String, String> registered(ToIntFunction<String> maxVersion) {
         return in(name -> {
             int version = maxVersion.applyAsInt(FEATURE_PREFIX + name);
-            return name.equals(LevelSettings.STRICT) ? String.valueOf(version > 0) : String.valueOf(version);
+            return name.equals(LevelSettings.MIN_RACKS) ? String.valueOf(version) : String.valueOf(version > 0);
         });
     }
 

@@ -20,7 +20,10 @@ public enum RackspanVersion implements FeatureVersion {
     RSV_2(2, MetadataVersion.IBP_4_1_IV0, Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1)),
 
     /** An acknowledgement across racks in one round trip: read-ahead and fetch streams. */
-    RSV_3(3, MetadataVersion.IBP_4_1_IV0, Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1));
+    RSV_3(3, MetadataVersion.IBP_4_1_IV0, Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1)),
+
+    /** An acknowledged record is on disk: replicas confirm only what they have flushed. */
+    RSV_4(4, MetadataVersion.IBP_4_1_IV0, Map.of(EligibleLeaderReplicasVersion.FEATURE_NAME, (short) 1));
 
     public static final String FEATURE_NAME = "rackspan.version";
 
@@ -36,7 +39,7 @@ public enum RackspanVersion implements FeatureVersion {
     /** Listed in the same way by brokers that can take over pipelined transactions and handle combined markers. */
     public static final String TRANSACTIONS_FEATURE = "rackspan.transactions";
 
-    public static final RackspanVersion LATEST_PRODUCTION = RSV_3;
+    public static final RackspanVersion LATEST_PRODUCTION = RSV_4;
 
     private final short level;
     private final MetadataVersion bootstrapMetadataVersion;

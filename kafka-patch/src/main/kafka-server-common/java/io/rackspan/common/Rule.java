@@ -31,7 +31,9 @@ public enum Rule {
     EARLY_FAILOVER(3, Scope.THIS_TOPIC),
     /** The errors and referrals of a leader that may have been replaced. */
     STALE_LEADER(3, Scope.THIS_TOPIC),
-    STALE_COORDINATOR(3, Scope.ANY_TOPIC);
+    STALE_COORDINATOR(3, Scope.ANY_TOPIC),
+    /** Confirming only flushed records. The setting flush.before.ack changes its scope; see {@code Flushing}. */
+    DURABLE_ACKS(4, Scope.THIS_TOPIC);
 
     /** The topic that has to require racks: none, the one in question, or any in the cluster. */
     private enum Scope { EVERY_TOPIC, THIS_TOPIC, ANY_TOPIC }
@@ -42,6 +44,10 @@ public enum Rule {
     Rule(int firstLevel, Scope scope) {
         this.firstLevel = firstLevel;
         this.scope = scope;
+    }
+
+    public int firstLevel() {
+        return firstLevel;
     }
 
     public boolean isAvailable(short level) {

@@ -7,10 +7,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 
 import io.rackspan.common.Degrade;
+import io.rackspan.metadata.Flushing;
 import io.rackspan.metadata.LevelSettings;
 
 import java.util.Map;
 import java.util.Properties;
+import java.util.Set;
 
 /**
  * Translates between stored settings and the ones that tools describe and write back.
@@ -20,6 +22,8 @@ import java.util.Properties;
  * source, and the degrade is not one of the topic's own settings. Settings without a value are described as empty.
  */
 public final class DescribedSettings {
+
+    private static final Set<String> MAY_BE_EMPTY = Set.of(LevelSettings.ACTION, Degrade.NAME, Flushing.NAME);
 
     private DescribedSettings() { }
 
@@ -54,7 +58,7 @@ public final class DescribedSettings {
      * older build would fail on it. A topic that is created from the description of a degraded one is not degraded.
      */
     public static String toStore(String name, String value, boolean isNewTopic) {
-        if (value == null || !name.equals(LevelSettings.ACTION) && !name.equals(Degrade.NAME)) {
+        if (value == null || !MAY_BE_EMPTY.contains(name)) {
             return value;
         }
         return value.isBlank() || isNewTopic && Degrade.of(value) != null ? null : value;

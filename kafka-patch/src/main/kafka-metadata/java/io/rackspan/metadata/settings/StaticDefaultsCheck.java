@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 /**
  * Stops a starting node that has one of the {@link StaticDefaults} while the cluster has no default for that setting. A
  * cluster default overrides the file, as in Kafka, so lowering a minimum in an outage keeps no node from starting.
- * Neither does level 0, through which an upgrade from stock Kafka has to pass.
+ * Neither does a level below the value's own, through which an upgrade has to pass.
  */
 public final class StaticDefaultsCheck implements MetadataPublisher {
 
@@ -52,9 +52,10 @@ public final class StaticDefaultsCheck implements MetadataPublisher {
 
     /** Throws a ConfigException if the node must not start. A broker's image has to include its registration. */
     public static void require(Map<String, ?> serverProperties, MetadataImage image) {
-        Map<String, String> ignored = StaticDefaults.in(serverProperties::get);
+        short level = RackspanVersion.levelIn(image.features().finalizedVersions());
+        Map<String, String> ignored = StaticDefaults.at(level, StaticDefaults.in(serverProperties::get));
         ignored.keySet().removeAll(image.configs().configMapForResource(RackRules.CLUSTER_DEFAULT).keySet());
-        if (!ignored.isEmpty() && RackspanVersion.levelIn(image.features().finalizedVersions()) > 0) {
+        if (!ignored.isEmpty()) {
             String values = ignored.entrySet().stream().map(Object::toString).collect(Collectors.joining(","));
             throw new ConfigException("This node does not start, because " + values + " in its server.properties "
                 + "would not be enforced. Only a cluster default is, and the cluster has none. Remove the value from "

@@ -35,10 +35,10 @@ public final class StaticSettingsWarning {
     private boolean check(String name, String ownValue, String byDefault, RackRules rules) {
         String inForce = rules.clusterDefault(name, byDefault);
         String warning = "";
-        if (rules.level() == 0 && LevelSettings.differsFromStock(name, ownValue))
-            warning = "has no effect: " + RackspanVersion.FEATURE_NAME + " is at level 0. " + RackspanVersion.howToRaise();
+        if (LevelSettings.isAbove(rules.level(), name, ownValue))
+            warning = "has no effect: " + RackspanVersion.FEATURE_NAME + " is at level " + rules.level() + ". " + RackspanVersion.howToRaise();
         else if (rules.level() > 0 && !LevelSettings.areEqual(name, ownValue, inForce))
-            warning = "is ignored: the current cluster default is " + inForce + ". Change it with kafka-configs.sh --bootstrap-server " +
+            warning = "is ignored: the current cluster default is " + (inForce.isEmpty() ? "empty" : inForce) + ". Change it with kafka-configs.sh --bootstrap-server " +
                 "HOST:PORT --entity-type brokers --entity-default --alter --add-config " + name + "=" + ownValue + ", or remove the setting from that file.";
         boolean due = !warning.isEmpty() && !warning.equals(warnedOf.get(name));
         if (due)

@@ -23,6 +23,7 @@ import org.slf4j.LoggerFactory;
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.common.Rule;
 import io.rackspan.metadata.BrokerRacks;
+import io.rackspan.metadata.Flushing;
 import io.rackspan.metadata.InternalTopics;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.metadata.RackRules;
@@ -144,23 +145,42 @@ final class RackspanLevel {
             from == 0 ? reasonNotToRaise() : to < from ? reasonNotToLower(to) : Optional.empty();
         if (reason.isPresent())
             return refused(RackspanVersion.FEATURE_NAME, to, reason.get());
-        if (validateOnly || from > 0)
+        if (validateOnly || to < from)
             return result;
-        List<ApiMessageAndVersion> records = new ArrayList<>();
-        importedDefaults().forEach((name, value) -> {
+        List<ApiMessageAndVersion> records = from > 0 && startsFlushing(from, to) ? flushSettings() : new ArrayList<>();
+        importedDefaults(from, to).forEach((name, value) -> {
             LOG.info("Setting the cluster default of {} to {}, the value in server.properties.", name, value);
             records.add(clusterDefault(name, value));
             if (name.equals(RACKS))
                 records.add(new ApiMessageAndVersion(new ClearElrRecord(), (short) 0));
         });
         records.addAll(result.records());
-        return ControllerResult.atomicOf(records, result.response());
+        return records.size() <= QuorumController.MAX_RECORDS_PER_USER_OP ? ControllerResult.atomicOf(records, result.response()) :
+            ControllerResult.of(records, result.response());
     }
 
-    /** The cluster defaults to add when the level is raised from 0. Those of an unversioned cluster were in force already. */
-    private Map<String, String> importedDefaults() {
-        if (!isUnversioned())
-            return staticValues().entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().value));
+    private static boolean startsFlushing(short from, short to) {
+        return !Rule.DURABLE_ACKS.isAvailable(from) && Rule.DURABLE_ACKS.isAvailable(to);
+    }
+
+    /**
+     * Repeats each topic's flush.before.ack, or its absence. A node of an earlier release leaves the setting out of its snapshots, so
+     * nodes could otherwise disagree on which topics are flushed.
+     */
+    private List<ApiMessageAndVersion> flushSettings() {
+        List<ApiMessageAndVersion> records = new ArrayList<>();
+        partitions.allTopics().forEach(topic -> records.add(new ApiMessageAndVersion(new ConfigRecord().setResourceType(ConfigResource.Type.TOPIC.id())
+            .setResourceName(topic.name()).setName(Flushing.NAME).setValue(configs.currentTopicConfig(topic.name()).get(Flushing.NAME)), (short) 0)));
+        return records;
+    }
+
+    /** The cluster defaults to add when the level is raised. Those of an unversioned cluster were in force already. */
+    private Map<String, String> importedDefaults(short from, short to) {
+        if (!isUnversioned()) {
+            Map<String, String> values = staticValues().entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().value));
+            values.keySet().removeAll(StaticDefaults.at(from, values).keySet());
+            return StaticDefaults.at(to, values);
+        }
         Map<String, String> imported = new TreeMap<>(usages.strictestDefaults());
         imported.keySet().removeAll(configs.clusterConfig().keySet());
         return imported;
@@ -168,8 +188,8 @@ final class RackspanLevel {
 
     /** The metadata of a new cluster; from level 1 with this controller's {@link StaticDefaults} as cluster defaults. */
     static BootstrapMetadata withStaticRacks(BootstrapMetadata bootstrap, ConfigurationControlManager configs) {
-        Map<String, String> values = StaticDefaults.in(configs::staticValue);
-        if (bootstrap.featureLevel(RackspanVersion.FEATURE_NAME) == 0 || values.isEmpty())
+        Map<String, String> values = StaticDefaults.at(bootstrap.featureLevel(RackspanVersion.FEATURE_NAME), StaticDefaults.in(configs::staticValue));
+        if (values.isEmpty())
             return bootstrap;
         List<ApiMessageAndVersion> records = new ArrayList<>(bootstrap.records());
         values.forEach((name, value) -> records.add(clusterDefault(name, value)));
@@ -220,8 +240,8 @@ final class RackspanLevel {
      */
     ControllerResult<Void> importFrom(BrokerRegistrationRequestData request, String clusterId) {
         List<ApiMessageAndVersion> records = new ArrayList<>();
-        if (features.rackspanLevel() > 0 && clusterId.equals(request.clusterId()) && partitions.allTopics().isEmpty())
-            StaticDefaults.of(request).forEach((name, value) -> {
+        if (clusterId.equals(request.clusterId()) && partitions.allTopics().isEmpty())
+            StaticDefaults.at(features.rackspanLevel(), StaticDefaults.of(request)).forEach((name, value) -> {
                 // A default above 1 may be another node's value, but one of 1 or false is the operator's.
                 String current = configs.clusterConfig().get(name);
                 boolean isOpen = current == null || LevelSettings.needsLevel(name, current) && LevelSettings.number(current) < LevelSettings.number(value);
@@ -314,18 +334,26 @@ final class RackspanLevel {
 
     private Optional<String> reasonNotToLower(short to) {
         List<String> reasons = to == 0 ? reasonsAgainstStock() : new ArrayList<>();
+        SortedSet<String> flushed = to == 0 ? new TreeSet<>() : settingsAbove(to);
+        if (!flushed.isEmpty())
+            reasons.add("These settings require the current level: " + LevelSettings.named(flushed) + ". Delete them with kafka-configs.sh.");
         Collection<String> topics = Rule.ELECTABLE_SETS.isAvailable(to) ? List.of() : electable.get();
         if (!topics.isEmpty())
             reasons.add(LevelObstacles.electableSets(topics));
         return together(reasons);
     }
 
-    private List<String> reasonsAgainstStock() {
+    private SortedSet<String> settingsAbove(short level) {
         SortedSet<String> used = new TreeSet<>();
         configs.allConfigs().forEach((resource, settings) -> settings.forEach((name, value) -> {
-            if (LevelSettings.needsLevel(name, value))
+            if (LevelSettings.firstLevel(name, value) > level)
                 used.add(LevelSettings.words(resource) + " " + name + "=" + value);
         }));
+        return used;
+    }
+
+    private List<String> reasonsAgainstStock() {
+        SortedSet<String> used = settingsAbove((short) 0);
         List<String> reasons = new ArrayList<>();
         if (!used.isEmpty())
             reasons.add(LevelObstacles.settings(used));

@@ -71,7 +71,7 @@ public final class PreflightVerb implements Verb {
     @Override
     public void addOptions(ArgumentParser parser) {
         Invocation.addSetOption(parser);
-        parser.addArgument("--level").metavar("N").type(Integer.class).choices(0, 1, 2, 3)
+        parser.addArgument("--level").metavar("N").type(Integer.class).choices(0, 1, 2, 3, 4)
             .help("Assume this level of rackspan.version, and ask the controller whether it would accept the change.");
         parser.addArgument("--remove").action(Arguments.storeTrue())
             .help("With --level 0: remove the settings that stock Kafka does not know, and lower the level. "
