@@ -25,6 +25,9 @@
     <subpackage name="storage">
         <allow class="io\.rackspan\.storage\.[A-Z].*" regex="true"/>
     </subpackage>
+    <subpackage name="durable">
+        <allow class="io\.rackspan\.(storage|durable)\.[A-Z].*" regex="true"/>
+    </subpackage>
     <subpackage name="controllers">
         <allow class="io\.rackspan\.controllers\.[A-Z].*" regex="true"/>
     </subpackage>
@@ -53,7 +56,10 @@
         <allow class="io\.rackspan\.(metadata|failover|contact)\.[A-Z].*" regex="true"/>
     </subpackage>
     <subpackage name="disk">
-        <allow class="io\.rackspan\.(metadata|failover|disk)\.[A-Z].*" regex="true"/>
+        <allow class="io\.rackspan\.(durable|metadata|failover|disk)\.[A-Z].*" regex="true"/>
+    </subpackage>
+    <subpackage name="flush">
+        <allow class="io\.rackspan\.(durable|metadata|flush)\.[A-Z].*" regex="true"/>
     </subpackage>
     <subpackage name="network">
         <allow class="io\.rackspan\.(metadata|network)\.[A-Z].*" regex="true"/>
@@ -62,7 +68,7 @@
         <allow class="io\.rackspan\.(metadata|readiness)\.[A-Z].*" regex="true"/>
     </subpackage>
     <subpackage name="recovery">
-        <allow class="io\.rackspan\.(storage|metadata|metadata\.recovery|recovery)\.[A-Z].*" regex="true"/>
+        <allow class="io\.rackspan\.(storage|durable|metadata|metadata\.recovery|recovery)\.[A-Z].*" regex="true"/>
     </subpackage>
     <subpackage name="repair">
         <allow class="io\.rackspan\.(storage|metadata|repair)\.[A-Z].*" regex="true"/>
@@ -71,7 +77,7 @@
         <allow class="io\.rackspan\.(metadata|relay)\.[A-Z].*" regex="true"/>
     </subpackage>
     <subpackage name="replication">
-        <allow class="io\.rackspan\.(metadata|contact|relay|replication)\.[A-Z].*" regex="true"/>
+        <allow class="io\.rackspan\.(durable|metadata|contact|flush|relay|replication)\.[A-Z].*" regex="true"/>
     </subpackage>
     <subpackage name="quorum">
         <allow class="io\.rackspan\.(controllers|metadata|contact|quorum)\.[A-Z].*" regex="true"/>
@@ -80,7 +86,7 @@
         </subpackage>
     </subpackage>
     <subpackage name="partition">
-        <allow class="io\.rackspan\.(storage|failover|contact|disk)\.[A-Z].*" regex="true"/>
+        <allow class="io\.rackspan\.(storage|durable|failover|contact|disk|flush)\.[A-Z].*" regex="true"/>
         <allow pkg="io.rackspan.metadata"/>
         <allow pkg="io.rackspan.partition" local-only="true"/>
         <subpackage name="minimums">

@@ -12,6 +12,7 @@ import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
+import io.rackspan.durable.Replay;
 import io.rackspan.storage.Holes;
 import io.rackspan.storage.LogEpochs;
 import io.rackspan.storage.LogStart;
@@ -106,6 +107,7 @@ public final class LocalLogs {
 
     private void recover(String directory, List<UnifiedLog> logs, MetadataImage image) throws IOException {
         Path path = Path.of(directory);
+        Replay.run(path, logs, failures);
         if (Files.exists(path.resolve(DiskState.FILE_NAME))) {
             LogEnds.findLoss(path, logs).ifPresent(reason -> {
                 LOG.info("This broker cannot prove that its disks are intact, because {}.", reason);
@@ -135,6 +137,7 @@ public final class LocalLogs {
             }
         }
         current.publish();
+        Replay.flush(logs);
         ends.put(directory, current);
         // Kafka has deleted the clean shutdown marker, which a power cut must not bring back.
         Utils.flushDir(path);
