@@ -26,7 +26,7 @@ pytestmark = pytest.mark.timeout(600)
 DOCUMENTS = sorted(
     {
         p
-        for pattern in ("*.md", "docs/**/*.md", "[!.]*/README.md", "kafka-patch/src/test/README.md")
+        for pattern in ("*.md", "docs/**/*.md", "[!.]*/README.md", "kafka-patch/src/test/README.md", "*/labs/README.md")
         for p in project_root().glob(pattern)
         if p.name not in ("machines.md", "install.md")  # test_ssh.py and test_install_page.py run their commands
     }
@@ -67,6 +67,7 @@ ELSEWHERE = {
     "./rackspan test system_tests/third_party_clients": "acks system tests",
     "./rackspan test system_tests/suites/smoke.yml": "system tests and main job; test_ducktape_support.py",
     ".venv/bin/python -m harness.distribution.manifests": "test_chart.py compares its result with the files",
+    ".venv/bin/python -m system_tests.labs.systemd_stage": "systemd",
     ".venv/bin/python -m system_tests.labs.kubernetes_lab up": "Kubernetes, which starts the same lab",
     ".venv/bin/python -m system_tests.labs.kubernetes_stage --attach install zone": "Kubernetes, with all phases",
     "bin/kafka-delete-records.sh --bootstrap-server HOST:9092 --offset-json-file offsets.json": "full_disk_test.py",
