@@ -22,7 +22,7 @@ EXTRAS = ("short-lived producers", "transactions", "compaction", "TLS")
 RESTART, MOVES, REASSIGNMENT = "rolling restart", "leader moves", "throttled reassignment"
 THROTTLE, QUOTA, PAUSES, NARROW = "forgotten throttle", "quota", "short pauses", "narrow link"
 _SHORT = (MOVES, REASSIGNMENT, THROTTLE, QUOTA, PAUSES, NARROW)
-# The harmless events of docs/reference/actions.md that need no disks of their own. Those with conditions come first.
+# The harmless events of system_tests/actions.md that need no disks of their own. Those with conditions come first.
 OUTAGE, LINKS = "pause during an outage", "links return in turn"
 SHARED_PAUSE, LEADER_PAUSE = "nodes resume in turn", "leader pause"
 CONTROLLER_PAUSE, CONTROLLER_CRASH = "controller pause", "controller crash"
