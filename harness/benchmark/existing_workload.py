@@ -24,6 +24,7 @@ _REJECTED: dict[_Path, str] = {
     ("fault",): _NO_FAULT,
     ("stalls",): _NO_FAULT,
     ("cluster",): _AS_IT_IS,
+    ("client",): "the client library follows from the existing cluster",
     ("oracle",): _NO_LOGS,
     ("topic", "leaders"): "an existing cluster places the replicas itself",
     ("topic", "idle_partitions"): _AS_IT_IS,

@@ -13,6 +13,7 @@ from confluent_kafka import KafkaException
 
 from harness.admin.topics import Topics
 from harness.benchmark.changed_settings import buffer_kib
+from harness.benchmark.client_library import Client, client_library
 from harness.benchmark.forecast import schedule_seconds
 from harness.benchmark.modes import Mode
 from harness.benchmark.traffic import Traffic
@@ -163,14 +164,13 @@ def start_mode(
             ) from e
     leader = cluster.node(next(n.name for n in cluster.plan.brokers if n.id == replicas[0][0]))
     jvm = client_jvm(workload, cluster.state.spec.jvm)
+    client = Client(cluster.name, client_library(workload, mode))
+    options: dict[str, Any] = {"jvm": jvm, "nice": priority(), "beside": leader, "jars": client.jars}
     if tuner and mode.tuned:
         cluster.wait_in_sync()
-        start = partial(load.unrecorded, cluster=cluster, jvm=jvm, nice=priority(), beside=leader)
+        start = partial(load.unrecorded, cluster=client, **options)
         mode = tuner.tuned(mode, producers(workload, mode, bootstrap, seed)[0], start)
-    clients = tuple(
-        load.start(produce, cluster, jvm=jvm, nice=priority(), beside=leader)
-        for produce in producers(workload, mode, bootstrap, seed)
-    )
+    clients = tuple(load.start(produce, client, **options) for produce in producers(workload, mode, bootstrap, seed))
     return ModeRun(mode, cluster, topics, clients, min(map(len, replicas)), tuple(workload.topics_of(mode)))
 
 

@@ -8,6 +8,7 @@ from pydantic import AfterValidator, Field
 
 from harness.common.errors import RackspanError
 from harness.distribution.locate import KINDS, find
+from harness.distribution.published import is_version
 from harness.input_files.errors import InvalidValue, unknown
 from harness.input_files.models import Strict
 from harness.spec.cluster_spec import DistributionName, NodeSettings
@@ -18,6 +19,16 @@ ClusterKey = tuple[str, int | None, tuple[tuple[str, str], ...]]  # distribution
 QUORUM = "min.insync.replicas"
 _ACKS = {"0": "0", "1": "1", "all": "all", "-1": "all", QUORUM: QUORUM, "-2": QUORUM}
 _SET_BY_BENCHMARK = ("bootstrap.servers", "key.serializer", "value.serializer")
+
+
+def kind_of(distribution: str) -> str:
+    """`rackspan` or `stock`: what a distribution was built on. Empty if that is unknown or not built yet."""
+    if distribution in ("", *KINDS):
+        return distribution
+    try:
+        return "stock" if is_version(distribution) else find(distribution).kind
+    except RackspanError:
+        return ""
 
 
 def _acks(value: str) -> str:
@@ -65,7 +76,8 @@ class Mode(Strict):
     )
     label: str = Field("", description="how the report calls it; by default made of the values below")
     distribution: DistributionName = Field(
-        "rackspan", description="rackspan, stock, a custom build or an unpacked folder; by default the cluster's"
+        "rackspan",
+        description="rackspan, stock, a custom build, a Kafka version or an unpacked folder; by default the cluster's",
     )
     level: int | None = Field(
         None, ge=1, description="level of rackspan.version of its cluster; by default that of a new cluster"
@@ -85,18 +97,18 @@ class Mode(Strict):
             reject_on_stock(settings, (*path, key), "remove it, or use `distribution: rackspan`")
         if self.level is not None:
             raise InvalidValue((*path, "level"), "stock Kafka has no feature rackspan.version")
-        if QUORUM in (self.acks, self.background and self.background.acks):
+        if self.needs_patched_client:
             raise InvalidValue((*path, "acks"), f"stock Kafka does not support acks={QUORUM}")
 
     @property
     def kind(self) -> str:
         """`rackspan` or `stock`: what its distribution was built on. Empty if that is unknown or not built yet."""
-        if self.distribution in ("", *KINDS):
-            return self.distribution
-        try:
-            return find(self.distribution).kind
-        except RackspanError:
-            return ""
+        return kind_of(self.distribution)
+
+    @property
+    def needs_patched_client(self) -> bool:
+        """True if a producer of it has an acks value that only Rackspan knows."""
+        return QUORUM in (self.acks, self.background and self.background.acks)
 
     @property
     def recorded_role(self) -> str:

@@ -12,6 +12,7 @@ from harness.benchmark.modes import Mode
 from harness.benchmark.workload import Workload
 from harness.common.errors import usage_error
 from harness.distribution.locate import KINDS, find
+from harness.distribution.published import is_version
 from harness.input_files.errors import InvalidValue
 
 RACKSPAN = "rackspan"
@@ -44,8 +45,9 @@ def runs_build(part: AnyPart, name: str) -> bool:
 
 def require_built(workload: Workload) -> None:
     """Raises RackspanError (exit code 4) if a mode names a custom build or a folder that does not exist."""
-    for name in {mode.distribution for mode in workload.modes} - {"", *KINDS}:
-        find(name)
+    for name in set(workload.distributions) - {"", *KINDS}:
+        if not is_version(name):
+            find(name)
 
 
 def described(name: str) -> dict[str, str]:

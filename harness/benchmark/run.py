@@ -10,8 +10,9 @@ from pathlib import Path
 from typing import Any
 
 from harness.admin.reassignment import lead
-from harness.benchmark import changed_settings
+from harness.benchmark import changed_settings, fetch_logs
 from harness.benchmark.calm import wait_until_calm
+from harness.benchmark.client_library import client_library
 from harness.benchmark.earlier_runs import earlier_runs
 from harness.benchmark.leader_moves import LeaderMoves
 from harness.benchmark.mode_run import ModeClients, ModeRun, consumed_by_groups, current_leaders, start_mode
@@ -26,12 +27,13 @@ from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.cpu_usage import CpuTicks
 from harness.common.progress import Progress
 from harness.common.wait import pause
+from harness.distribution import published
 from harness.distribution.known_settings import known_settings
 from harness.distribution.locate import find
 from harness.faults.process import nodes_down
 from harness.load.client import acked_per_second
 from harness.load.load_clients import load_clients, priority
-from harness.recording import awaited_sets, electable_sets, follower_fetches
+from harness.recording import awaited_sets, follower_fetches
 from harness.run_folder.run_folder import RunFolder
 from harness.spec import kafka_settings
 from harness.spec.cluster_spec import ClusterSpec
@@ -63,6 +65,8 @@ def run_bench(
     together. Raises RackspanError; the run folder is then marked failed.
     """
     progress = progress or Progress()
+    for version in filter(published.is_version, workload.distributions):
+        published.assemble(version, progress)
     kinds = list(dict.fromkeys(m.cluster_key for m in workload.modes))
     specs = {kind: cluster_spec(workload, *kind[:2], number, dict(kind[2])) for number, kind in enumerate(kinds)}
     turned_off = {name: value for mode in workload.modes for name, value in _turned_off(workload, mode).items()}
@@ -98,7 +102,7 @@ def run_bench(
         if workload.oracle:
             with progress.step("follower fetches collected"):
                 for cluster in clusters.values():
-                    _collect(run, cluster, [m for m in mode_runs if m.cluster is cluster])
+                    fetch_logs.collect(run, cluster, [m for m in mode_runs if m.cluster is cluster])
     return run.path
 
 
@@ -144,6 +148,7 @@ def cluster_spec(
 
     Its name has a prefix, because a benchmark replaces an existing cluster of the same name.
     """
+    distribution = published.located(distribution)
     stem = workload.cluster.name if "name" in workload.cluster.model_fields_set else workload.name
     changes: dict[str, Any] = {"name": f"bench-{number}-{stem}"[:40].rstrip("-"), "distribution": distribution}
     changes["broker"] = {**workload.cluster.broker, **(broker or {})}
@@ -175,6 +180,7 @@ def _reported(workload: Workload, clusters: Mapping[ClusterKey, KafkaCluster]) -
             "label": m.shown,
             "role": m.recorded_role,
             "kind": clusters[m.cluster_key].distribution.kind,
+            "client": client_library(workload, m).version,
             "level": clusters[m.cluster_key].formatted_level,
             "cluster_defaults": clusters[m.cluster_key].state.spec.cluster_defaults,
         }
@@ -374,22 +380,3 @@ def _links(cluster: KafkaCluster) -> dict[str, Any]:
     if not observed:
         return {}
     return {"rtt_off": round(max(s.off for s in observed), 3), "rtt": [s.as_dict() for s in observed]}
-
-
-def _collect(run: RunFolder, cluster: KafkaCluster, mode_runs: Sequence[ModeRun]) -> None:
-    """Follower fetches of the modes' topics, and what acks=min.insync.replicas waited for."""
-    topics = [m.mode.name for m in mode_runs]
-    steps = []
-    for node in cluster.select("brokers"):
-        lines = node.host.read(node.debug_file).splitlines()
-        rows = follower_fetches.parse(lines, topics)
-        if rows.num_rows:
-            run.add_fetches(rows, node.name)
-        steps += awaited_sets.parse(lines, topics)
-    cluster.backend.enter()
-    names = {m.topics.id(m.mode.name): m.mode.name for m in mode_runs}
-    sets: dict[tuple[str, int], dict[int, tuple[int, ...] | None]] = {}
-    for change in electable_sets.partition_changes(cluster):
-        if change.topic_id in names:
-            sets.setdefault((names[change.topic_id], change.partition), {})[change.epoch] = change.members
-    run.event("note", "awaited-sets", data={"sets": awaited_sets.as_data(awaited_sets.awaited(steps, sets))})

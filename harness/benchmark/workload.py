@@ -12,7 +12,7 @@ from pydantic import Field, ValidationInfo, field_validator, model_validator
 from harness.backends.host import Capability
 from harness.backends.registry import BACKENDS
 from harness.benchmark.load_plan import Consumers, Load
-from harness.benchmark.modes import Mode
+from harness.benchmark.modes import Mode, kind_of
 from harness.benchmark.scale import Size
 from harness.benchmark.search import Search
 from harness.benchmark.workload_sections import BlockFault, Blocks, Limits, Ramp, Stalls, TopicPlan
@@ -23,13 +23,14 @@ from harness.input_files.errors import InvalidValue, unknown
 from harness.input_files.located import overlaid
 from harness.input_files.models import Strict
 from harness.load.command import topic_names
-from harness.spec.cluster_spec import ClusterSpec, Name
+from harness.spec.cluster_spec import ClusterSpec, DistributionName, Name
 from harness.spec.kafka_settings import reject_on_stock
 from harness.spec.links import LinkState, resolve
 from harness.spec.replica_assignment import assignment
 from harness.spec.topology import Node, plan
 
 SHIPPED = project_root() / "campaigns"
+OWN_CLIENT = "own"
 
 
 class Workload(Strict):
@@ -44,6 +45,9 @@ class Workload(Strict):
     topic: TopicPlan
     load: Load
     modes: list[Mode] = Field(min_length=2, max_length=100)
+    client: DistributionName | None = Field(
+        None, description="the distribution whose client library all modes use, or `own` for that of each mode"
+    )
     control: bool = Field(True, description="`rackspan bench` measures the baseline twice if no mode is the control")
     blocks: Blocks = Blocks()  # type: ignore[call-arg]
     search: Search | None = None
@@ -116,6 +120,8 @@ class Workload(Strict):
         }
         for number, mode in enumerate(self.modes):
             mode.check_distribution(("modes", number))
+            if mode.needs_patched_client and self.client not in (None, OWN_CLIENT) and kind_of(self.client) == "stock":
+                raise InvalidValue(["client"], f"mode {mode.name} has an acks value that stock Kafka's client rejects")
             for path, settings in shared.items() if mode.kind == "stock" else ():
                 reject_on_stock(settings, path, f"mode {mode.name} runs stock Kafka, so set it in the other modes")
         return self
@@ -167,6 +173,12 @@ class Workload(Strict):
         if excesses := self.size.excesses():
             raise InvalidValue(["topic"], f"the topics of a mode have {' and '.join(excesses)}")
         return self
+
+    @property
+    def distributions(self) -> list[str]:
+        """The distributions of its modes and of its client."""
+        client = [] if self.client in (None, OWN_CLIENT) else [self.client]
+        return list(dict.fromkeys([*(mode.distribution for mode in self.modes), *client]))
 
     @property
     def size(self) -> Size:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Literal
 
-from harness.benchmark.workload import Workload, checked
+from harness.benchmark.workload import OWN_CLIENT, Workload, checked
 from harness.judge.check import Build
 
 # Many short blocks, so that all modes of a round meet the same disturbances. A median needs 200 records in each block,
@@ -62,6 +62,7 @@ def benchmarks(build: Build, base: Build, jvm: Literal["quick", "full"]) -> list
             # Modes share a cluster only if they spell its distribution alike.
             mode("again", "control", base, f"{base.label} once more", f"{base.home}/."),
         ],
+        "client": OWN_CLIENT,  # a patch may change the client too
         "record": "histogram",
         "limits": _LIMITS,
     }

@@ -47,7 +47,7 @@ def _failed_records(data: Row) -> Iterator[Row]:
     ours, theirs = rates.get("candidate"), rates.get("baseline")
     if ours and theirs and ours["rate"] < theirs["rate"] - MARGIN:
         summary = f"it acknowledged {ours['percent']} of the records without a fault, against {theirs['percent']}"
-        yield _check(f"Benchmark {data['workload']['name']}", FAILED, summary)
+        yield _check(f"Benchmark {words.short_name(data['workload']['name'])}", FAILED, summary)
 
 
 def _gaps(run: Row, benchmarks: Sequence[Row]) -> Iterator[Row]:
@@ -57,7 +57,7 @@ def _gaps(run: Row, benchmarks: Sequence[Row]) -> Iterator[Row]:
     present = {data["workload"]["name"] for data in benchmarks}
     for name in run["spec"]["benchmarks"]:
         if name not in present:
-            yield _check(f"Benchmark {name}", UNKNOWN, "its run folder is not part of this report")
+            yield _check(f"Benchmark {words.short_name(name)}", UNKNOWN, "its run folder is not part of this report")
 
 
 def _check(name: str, state: str, summary: str) -> Row:

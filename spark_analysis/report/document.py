@@ -62,11 +62,18 @@ def assembled(parts: list[dict[str, Any]], made: Mapping[str, Any]) -> dict[str,
         "promises": promises(parts),
         "modes": first_screen.modes(parts, trials),
         "ratios": first_screen.ratios(parts, trials),
-        "warnings": [w for part in parts for w in part["warnings"]],
+        "warnings": [_for_reviewer(w, part) if judged else w for part in parts for w in part["warnings"]],
         **{name: made[name] for name in ("skipped", "work")},
         "trials": trials,
         "runs": parts,
     }
+
+
+def _for_reviewer(warning: str, part: Mapping[str, Any]) -> str:
+    """A verdict has one benchmark of each name, so its warnings need no run id."""
+    if not part["bench"]:
+        return warning
+    return warning.replace(part["run_id"], words.short_name(part["bench"]["workload"]["name"]))
 
 
 def of_files(facts: Mapping[str, Any], tables: Mapping[str, pa.Table]) -> AnyRaw:
@@ -94,7 +101,7 @@ def part(raw: AnyRaw) -> Section:
     found["findings"] = conditions.build_findings(found["spec"])
     if isinstance(raw, Raw):
         measured = page_section.section(raw)
-        found["bench"] = measured.data
+        found["bench"], found["title"] = measured.data, words.load_title(measured.data["workload"])
         found["findings"] += tuning.findings(measured.data) + words.bench_findings(measured.data)
         found["findings"] += conditions.findings(found["spec"], measured.data["compression"])
         found["findings"] += traffic.findings(measured.data["traffic"])

@@ -27,7 +27,7 @@ def summary(document: dict[str, Any]) -> str:
         parts += [_trials(trials["goals"])]
     for run in document["runs"]:
         lines = [items(run["findings"]), items(run["warnings"], bold=True)]
-        parts += [heading(run["run_id"]), "\n".join(filter(None, lines))]
+        parts += [heading(run.get("title", run["run_id"])), "\n".join(filter(None, lines))]
         if run["bench"]:
             data = run["bench"]
             parts += [_goals(data), _steps(data["knee"]) if data.get("knee") else _latency(data), _ratios(data)]
@@ -65,7 +65,7 @@ def _modes(modes: Sequence[dict[str, Any]]) -> str:
 def _provenance(run: dict[str, Any]) -> str:
     host, backend = run["host"], run["spec"].get("backend", "")
     facts = [
-        f"Started {run['started']}",
+        f"Run {run['run_id']}, started {run['started']}" if "title" in run else f"Started {run['started']}",
         f"seed {run['seed']}",
         *(run["versions"][name] for name in run["versions"]),
     ]

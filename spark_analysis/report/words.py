@@ -213,10 +213,32 @@ def machine(data: dict[str, Any]) -> str:
     )
 
 
+def short_name(name: str) -> str:
+    """The name of a workload without the digest that the verdict adds for the build."""
+    return re.sub(r"-[0-9a-f]{8}$", "", name)
+
+
+def load_title(workload: dict[str, Any]) -> str:
+    """Such as "latency: 311 records/s of 200 bytes, with a consumer"."""
+    load, ramp = workload["load"], workload.get("ramp")
+    size = "" if load.get("payload_file") else f" of {count(load['size'])} bytes"
+    if load.get("unanswered_kib") and ramp:
+        records = f"records{size} at full speed"
+    else:
+        rates = [ramp["rates"][0], ramp["rates"][-1]] if ramp else [load["rate"]]
+        records = f"{' to '.join(f'{rate:,.10g}' for rate in rates)} records/s{size}"
+    parts = [f"{short_name(workload['name'])}: {records}"]
+    if workload.get("consume"):
+        parts.append("with consumer groups" if workload.get("consumers") else "with a consumer")
+    if fault := workload.get("fault"):
+        parts.append(f"with brokers {'paused' if fault['how'] == 'pause' else 'killed'}")
+    return ", ".join(parts)
+
+
 def bench_findings(data: dict[str, Any]) -> list[str]:
     """Findings of one benchmark run: candidate against baseline, then the goals, then the noise."""
     out = [_against_baseline(data, part, q) for part in ("quiet", "fault") for q in (500, 990)]
-    out += [_capacity(row) for row in (data["knee"]["capacity"] if data.get("knee") else [])]
+    out += [_capacity(row, data["workload"]) for row in (data["knee"]["capacity"] if data.get("knee") else [])]
     if counted := [f"{r['swaps']:,} in {r['seconds']:,.0f} s of {r['mode']}" for r in data.get("swaps", [])]:
         out.append(f"Electable set swaps: {'; '.join(counted)}.")
     out += [_goal(row, data["modes"]) for row in measured(data["goals"])]
@@ -271,8 +293,11 @@ def made_of(row: dict[str, Any], above: float | None, below: float | None) -> st
     return f" (the median of the per-round ratios {', '.join(ratio(value) for value in sorted(row['by_round']))})"
 
 
-def _capacity(row: dict[str, Any]) -> str:
+def _capacity(row: dict[str, Any], workload: dict[str, Any]) -> str:
     """The highest throughput of a mode; a lower bound where its knee was not reached."""
+    if workload["load"].get("unanswered_kib") and row["ended"] == row["rounds"]:
+        # A closed loop reaches its maximum at any higher rate, so its sustained steps say nothing.
+        return f"{row['mode']}: {count(round(row['per_s']))} records/s at full speed."
     more = "" if row["ended"] == row["rounds"] else " or more: its knee was not reached in every round"
     knee = (
         f"sustained up to {count(round(row['knee_rate']))} records/s" if row["knee_rate"] else "no rate was sustained"

@@ -161,7 +161,8 @@ def _into_a_document(folder: Path, run: str, monkeypatch: pytest.MonkeyPatch) ->
     assert done.exit_code == 0, done.output
     written = document.read_text()
     first = "- **? Data loss was not checked: no records were read back.**\n- **bench-small:"
-    assert written.startswith(f"# Title\n\n<!-- report -->\n{first}") and f"\n### {run}\n" in written
+    assert written.startswith(f"# Title\n\n<!-- report -->\n{first}") and "\n### small: " in written
+    assert f"Run {run}, started " in written
     assert written.endswith("\n<!-- end -->\n\nlast\n")
     assert "acks=min.insync.replicas | " in written and "seed 3, rackspan-kafka" in written and "stale" not in written
     counts, again = report.counts_of(document), folder / "again"
