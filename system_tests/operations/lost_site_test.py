@@ -39,7 +39,7 @@ class LostSite(RackTest):
             wait_for("broker 1 to report its log", lambda: has_candidate(kafka), SECONDS)
             printed.run(node, blocked, "recover", code=1)
             runbook = printed.page("outage.md", kafka.bootstrap).replace("my-topic", "behind")
-            printed.run(node, runbook, "--elect --accept-data-loss")
+            printed.run(node, runbook, "behind --elect --accept-data-loss")
             topics.delete("single")
             done = printed.run(node, page, "replace-rack")
             printed.run(node, done, "restore --all")

@@ -124,9 +124,16 @@ public final class RecoveryStatus {
     private final List<Integer> awaited;
     private final List<Integer> complete;
     private final List<Conflict> conflicts;
+    private final boolean hasFlushedCopy;
 
     public RecoveryStatus(List<Replica> replicas, int candidate, List<Integer> awaited, List<Integer> complete,
                           List<Conflict> conflicts) {
+        this(replicas, candidate, awaited, complete, conflicts, false);
+    }
+
+    private RecoveryStatus(List<Replica> replicas, int candidate, List<Integer> awaited, List<Integer> complete,
+                           List<Conflict> conflicts, boolean hasFlushedCopy) {
+        this.hasFlushedCopy = hasFlushedCopy;
         this.replicas = List.copyOf(replicas);
         this.candidate = candidate;
         this.awaited = List.copyOf(awaited);
@@ -159,11 +166,32 @@ public final class RecoveryStatus {
         return conflicts;
     }
 
+    /**
+     * True if the partition is flushed in more racks than are absent. A running replica then has each record that was
+     * acknowledged under its present settings, unless it has lost its disk.
+     */
+    public boolean hasFlushedCopy() {
+        return hasFlushedCopy;
+    }
+
+    public RecoveryStatus withFlushedCopy(boolean has) {
+        return new RecoveryStatus(replicas, candidate, awaited, complete, conflicts, has);
+    }
+
+    /** Brokers before 4.3.1-6 end the field before this flag. */
+    private static boolean readAppendedFlag(DataInput in) throws IOException {
+        try {
+            return in.readBoolean();
+        } catch (EOFException e) {
+            return false;
+        }
+    }
+
     /** The status in a described partition, or null if it has none. */
     public static RecoveryStatus in(Message partition) {
         return FIELD.read(partition, null, in -> new RecoveryStatus(TaggedField.readList(in, Replica::read),
             in.readInt(), TaggedField.readList(in, DataInput::readInt), TaggedField.readList(in, DataInput::readInt),
-            Conflict.readAppended(in)));
+            Conflict.readAppended(in), readAppendedFlag(in)));
     }
 
     /** Adds the status to a described partition. */
@@ -174,6 +202,7 @@ public final class RecoveryStatus {
             TaggedField.writeList(out, awaited, (id, ids) -> ids.writeInt(id));
             TaggedField.writeList(out, complete, (id, ids) -> ids.writeInt(id));
             TaggedField.writeList(out, conflicts, Conflict::write);
+            out.writeBoolean(hasFlushedCopy);
         });
     }
 }

@@ -11,10 +11,14 @@ import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.metadata.VersionRange;
 
 import io.rackspan.common.RackspanVersion;
+import io.rackspan.metadata.Flushing;
 import io.rackspan.metadata.RackRules;
 import io.rackspan.protocol.Flag;
+import io.rackspan.protocol.Ledger;
+import io.rackspan.protocol.RecoveryStatus;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -140,9 +144,34 @@ public record RecoveryRules(short level, int declaredRacks, IntFunction<BrokerRe
         RecoveryRules rules = of(image, topic);
         // At level 0 only the controller has the reports.
         if (rules.level > 0 && !partition.hasLeader() && rules.comparesLogs(partition)) {
-            rules.comparison(partition).status().into(description);
+            RecoveryStatus status = rules.comparison(partition).status();
+            status.withFlushedCopy(rules.isFlushed(image, topic) && rules.outlastsAbsent(partition, status))
+                .into(description);
         }
         return Flag.PINNED.into(description, rules.level > 0 && partition.recovery.pinned());
+    }
+
+    /** An internal topic that is flushed only for the sake of other topics does not count. */
+    private boolean isFlushed(MetadataImage image, String topic) {
+        ConfigurationsImage configs = image.configs();
+        return Flushing.of(level,
+            Map.of(topic, configs.configMapForResource(new ConfigResource(ConfigResource.Type.TOPIC, topic))),
+            configs.configMapForResource(new ConfigResource(ConfigResource.Type.BROKER, ""))).includes(topic);
+    }
+
+    /** True if every acknowledgement needed more racks than are absent now. */
+    private boolean outlastsAbsent(PartitionRegistration partition, RecoveryStatus status) {
+        List<Integer> absent = status.replicas().stream()
+            .filter(replica -> !replica.isAlive() || replica.disk() == RecoveryStatus.Disk.ABSENT)
+            .map(RecoveryStatus.Replica::id).toList();
+        List<Integer> original = Replicas.toList(Replicas.copyWithout(partition.replicas, partition.addingReplicas));
+        return IntStream.of(partition.replicas).mapToObj(brokers).allMatch(Objects::nonNull)
+            && span(absent) < Math.min(declaredRacks, span(original))
+            && partition.ledger.ranges().stream().allMatch(Ledger.Range::isReached);
+    }
+
+    private long span(List<Integer> registered) {
+        return registered.stream().map(id -> brokers.apply(id).rack()).distinct().count();
     }
 
     LogComparison comparison(PartitionRegistration partition) {

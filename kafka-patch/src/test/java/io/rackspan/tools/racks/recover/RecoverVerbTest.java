@@ -239,6 +239,34 @@ final class RecoverVerbTest {
         assertEquals(List.of(), cluster.requested);
     }
 
+    private static RecoveryStatus flushed(Replica... replicas) {
+        return status(2, List.of(1), replicas).withFlushedCopy(true);
+    }
+
+    @Test
+    void oneCommandContinuesAfterAPowerCutAlsoWhereNothingWasWritten() throws Exception {
+        List<TopicPartition> ids = List.of(cluster.add("empty", 0, flushed(absent(1), newDisk(2), newDisk(3))),
+            cluster.add("orders", 0,
+                flushed(absent(1), running(2, Disk.UNCLEAN, 4, 9), running(3, Disk.UNCLEAN, 4, 8))));
+        recover("--dry-run").assertContains("Risk: The partition is flushed in more racks than are absent.");
+        CapturedOutput output = recover(ELECT);
+        output.assertOmits("EMPTY");
+        assertEquals(0, output.exitCode());
+        assertEquals(ids, cluster.requested);
+    }
+
+    @Test
+    void emptyLogsOfAFlushedPartitionAreGuardedWithoutTwoOldDisks() throws Exception {
+        TopicPartition written = cluster.add("orders", 0,
+            flushed(absent(1), running(2, Disk.UNCLEAN, 4, 9), running(3, Disk.UNCLEAN, 4, 8), newDisk(4)));
+        cluster.add("replaced", 0, flushed(absent(1), newDisk(2), newDisk(4)));
+        cluster.add("alone", 0, flushed(absent(1), newDisk(2)));
+        cluster.add("reported", 0, flushed(stopped(1, 5), newDisk(2), newDisk(3)));
+        cluster.add("unflushed", 0, status(2, List.of(1), absent(1), newDisk(2), newDisk(3)));
+        assertEquals(1, recover(ELECT).exitCode());
+        assertEquals(List.of(written), cluster.requested);
+    }
+
     @Test
     void offlineLogDirectoryIsNotMistakenForAStoppedBroker() throws Exception {
         cluster.partitions.add(new LeaderlessPartition(new TopicPartition("orders", 0), List.of(1), List.of(1),

@@ -174,6 +174,8 @@ final class StatusReport {
         if (Impact.count(impacts, prediction -> prediction.leader() < 0) > 0) {
             report.next("Before any unclean election, see which brokers the controller is waiting for:",
                 output.command("recover"));
+            report.next("If a broker cannot return, preview the election that continues without it:",
+                output.command("recover", "--elect", "--dry-run"));
         }
         for (String rack : outage.possiblyIsolated()) {
             report.next("The leaders in " + Outage.racks(List.of(rack)) + " may be cut off from complete replicas in "

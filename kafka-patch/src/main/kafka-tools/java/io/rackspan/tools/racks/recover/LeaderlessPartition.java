@@ -11,6 +11,8 @@ import io.rackspan.protocol.RecoveryStatus.Replica;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * A partition without a leader.
@@ -19,9 +21,24 @@ import java.util.Optional;
  * @param running  the replicas whose brokers are not fenced
  * @param eligible the replicas in the ISR or the ELR
  * @param status   the state of the log comparison; null if the controller does not compare logs for this partition
+ * @param oldDisks the brokers that have reported records of any partition, and so have not been given empty disks
  */
 record LeaderlessPartition(TopicPartition id, List<Integer> replicas, List<Integer> running, List<Integer> eligible,
-                           RecoveryStatus status) {
+                           RecoveryStatus status, Set<Integer> oldDisks) {
+
+    LeaderlessPartition(TopicPartition id, List<Integer> replicas, List<Integer> running, List<Integer> eligible,
+                        RecoveryStatus status) {
+        this(id, replicas, running, eligible, status, Set.of());
+    }
+
+    /** The same partitions, each with what all of them show about the disks. */
+    static List<LeaderlessPartition> together(List<LeaderlessPartition> partitions) {
+        Set<Integer> oldDisks = partitions.stream().filter(partition -> partition.status != null)
+            .flatMap(partition -> partition.status.replicas().stream()).filter(replica -> replica.endOffset() > 0)
+            .map(Replica::id).collect(Collectors.toSet());
+        return partitions.stream().map(one ->
+            new LeaderlessPartition(one.id, one.replicas, one.running, one.eligible, one.status, oldDisks)).toList();
+    }
 
     /** What an operator can do about the partition. */
     enum Finding {
@@ -104,6 +121,17 @@ record LeaderlessPartition(TopicPartition id, List<Integer> replicas, List<Integ
     /** True if this broker has an empty log and another replica may have records. */
     boolean discardsRecordsForEmptyDisk(int broker) {
         return replica(broker).filter(replica -> replica.endOffset() == 0).isPresent()
-            && !passedOver(broker).isEmpty();
+            && !passedOver(broker).isEmpty() && !isUnwritten();
+    }
+
+    /**
+     * True if the logs are empty because nothing was acknowledged, as in most partitions of the internal topics. A
+     * broker can have lost one of several disks, so a single empty log does not show that.
+     */
+    private boolean isUnwritten() {
+        List<Replica> alive = status.replicas().stream().filter(Replica::isAlive).toList();
+        return status.hasFlushedCopy() && alive.size() > 1
+            && alive.stream().allMatch(replica -> oldDisks.contains(replica.id()))
+            && status.replicas().stream().noneMatch(replica -> replica.endOffset() > 0);
     }
 }

@@ -3,6 +3,7 @@ package io.rackspan.tools.racks.recover;
 
 import io.rackspan.protocol.RecoveryStatus.Conflict;
 import io.rackspan.protocol.RecoveryStatus.Disk;
+import io.rackspan.tools.racks.recover.ElectionOutcome.Action;
 import io.rackspan.tools.racks.recover.LeaderlessPartition.Finding;
 
 import java.util.ArrayList;
@@ -27,6 +28,12 @@ final class RecoverExplanation {
             lines.add("Waiting for: " + awaited(partition));
         }
         lines.add(election(outcome));
+        if (partition.finding() == Finding.LOSS_POSSIBLE && partition.status().hasFlushedCopy()
+                && outcome.winner() == partition.candidate() && outcome.action() != Action.NOT_NEEDED
+                && outcome.action() != Action.FAILED) {
+            lines.add("Risk: The partition is flushed in more racks than are absent. Records with acks=all are safe, "
+                + "unless a running broker's disk was replaced or restored, or they predate these settings.");
+        }
         if (!outcome.hasLeader()) {
             partition.conflicts().forEach(conflict -> lines.add(alternatives(partition.candidate(), conflict)));
         }

@@ -66,7 +66,8 @@ public final class RecoverVerb {
 
     public int run(Output output) throws ExecutionException, InterruptedException, UsageException {
         Snapshot before = client.read();
-        List<ElectionOutcome> outcomes = before.leaderless().stream().map(this::plan).toList();
+        List<ElectionOutcome> outcomes =
+            LeaderlessPartition.together(before.leaderless()).stream().map(this::plan).toList();
         if (options.changesCluster()) {
             if (options.topics().isEmpty() && !output.access().isComplete()) {
                 throw new KafkaException("No leader was elected. " + output.access().describe()
