@@ -4,6 +4,7 @@ package io.rackspan.prediction;
 import org.apache.kafka.common.config.TopicConfig;
 
 import io.rackspan.common.Degrade;
+import io.rackspan.metadata.Flushing;
 import io.rackspan.metadata.InternalTopics;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.metadata.RackRules;
@@ -37,7 +38,7 @@ public record ClusterView(short level, boolean elr, SortedMap<Integer, Broker> b
 
     /** The settings of a topic that predictions go by. */
     public static final Set<String> SETTINGS = Set.of(TopicConfig.MIN_IN_SYNC_REPLICAS_CONFIG, LevelSettings.MIN_RACKS, LevelSettings.ACTION,
-        TopicConfig.ACKS_ALL_SCOPE_CONFIG, TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG);
+        TopicConfig.ACKS_ALL_SCOPE_CONFIG, TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, Flushing.NAME);
 
     /**
      * A registered broker; `rack` is {@link Racks#UNNAMED} for one without broker.rack.
@@ -117,6 +118,13 @@ public record ClusterView(short level, boolean elr, SortedMap<Integer, Broker> b
             level == 0 || LevelSettings.isClamped(topic.own.get(LevelSettings.ACTION), defaults.get(LevelSettings.ACTION)),
             quorum,
             Boolean.parseBoolean(values.getOrDefault(TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, "false").trim()));
+    }
+
+    /** The topics that are flushed. This reads the settings of all topics. */
+    public Flushing flushing() {
+        Map<String, Map<String, String>> own = new HashMap<>();
+        topics.forEach((name, topic) -> own.put(name, topic.own));
+        return Flushing.of(level, own, defaults);
     }
 
     /** The min.insync.racks of a topic, ignoring a degrade. */

@@ -6,6 +6,7 @@ import org.apache.kafka.common.config.TopicConfig;
 import io.rackspan.common.Rule;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.common.RackspanVersion;
+import io.rackspan.metadata.Flushing;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Settings;
@@ -26,7 +27,7 @@ public final class PlannedSettings {
 
     private static final Map<String, Set<String>> WORDS = Map.of(LevelSettings.ACTION, Set.of("clamp", "reject"),
         TopicConfig.ACKS_ALL_SCOPE_CONFIG, Set.of("isr", "min.insync.replicas"),
-        TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, Set.of("true", "false"));
+        TopicConfig.UNCLEAN_LEADER_ELECTION_ENABLE_CONFIG, Set.of("true", "false"), Flushing.NAME, Set.of("true", "false"));
 
     private PlannedSettings() {
     }
@@ -57,10 +58,12 @@ public final class PlannedSettings {
     public static ClusterView apply(ClusterView view, Map<String, String> values, Collection<String> topics) throws UsageException {
         if (values.isEmpty())
             return view;
-        for (Map.Entry<String, String> value : values.entrySet())
-            if (view.level() == 0 && LevelSettings.needsLevel(value.getKey(), value.getValue()))
-                throw new UsageException(value.getKey() + "=" + value.getValue() + " needs " + RackspanVersion.FEATURE_NAME + " 1, and the cluster is at level 0. " +
-                    "Use preflight with --level 1 to check both together.");
+        for (Map.Entry<String, String> value : values.entrySet()) {
+            int needed = LevelSettings.firstLevel(value.getKey(), value.getValue());
+            if (view.level() < needed)
+                throw new UsageException(value.getKey() + "=" + value.getValue() + " needs " + RackspanVersion.FEATURE_NAME + " " + needed +
+                    ", and the cluster is at level " + view.level() + ". Use preflight with --level " + needed + " to check both together.");
+        }
         Map<String, String> defaults = new HashMap<>(view.defaults());
         SortedMap<String, Topic> planned = new TreeMap<>(view.topics());
         if (topics == null)

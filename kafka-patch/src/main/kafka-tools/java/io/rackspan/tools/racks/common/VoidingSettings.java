@@ -4,6 +4,8 @@ package io.rackspan.tools.racks.common;
 import org.apache.kafka.common.config.TopicConfig;
 
 import io.rackspan.common.Rule;
+import io.rackspan.metadata.Flushing;
+import io.rackspan.metadata.InternalTopics;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.metadata.RackRules;
 import io.rackspan.prediction.ClusterView;
@@ -51,6 +53,7 @@ public record VoidingSettings(List<Finding> findings) {
         search.add(LevelSettings.MIN_RACKS, topic -> byDefault > 1 && view.declaredMinRacks(topic) == 1,
             "=1 on %s overrides the cluster default of " + byDefault + ", so one rack can acknowledge writes.");
         search.addInternalTopics();
+        search.addUnflushedCommits();
         return new VoidingSettings(found);
     }
 
@@ -62,6 +65,15 @@ public record VoidingSettings(List<Finding> findings) {
                 List<String> names = affected.stream().map(Topic::name).toList();
                 boolean isPromised = affected.stream().anyMatch(topic -> view.declaredMinRacks(topic) > 1);
                 found.add(new Finding(setting, names, isPromised, setting + effect.formatted(Report.some(names))));
+            }
+        }
+
+        void addUnflushedCommits() {
+            Flushing flushing = view.flushing();
+            List<String> unflushed = InternalTopics.NAMES.stream().filter(name -> !flushing.includes(name)).toList();
+            if (!unflushed.isEmpty() && topics.stream().map(Topic::name).anyMatch(flushing::includes)) {
+                found.add(new Finding(Flushing.NAME, unflushed, false, Flushing.NAME + "=false on "
+                    + Report.some(unflushed) + " lets a power cut lose the commits of flushed topics. Delete it."));
             }
         }
 

@@ -13,7 +13,6 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 
 import io.rackspan.common.Degrade;
 import io.rackspan.common.RackspanVersion;
-import io.rackspan.metadata.Flushing;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.metadata.settings.DescribedSettings;
 import io.rackspan.prediction.ClusterView;
@@ -42,7 +41,8 @@ public record StockSettings(List<Own> set, short level, List<String> electable) 
     public static final Set<String> UNKNOWN = Set.of(TopicConfig.MIN_IN_SYNC_RACKS_CONFIG,
         TopicConfig.MIN_IN_SYNC_RACKS_DEGRADE_CONFIG, TopicConfig.MIN_IN_SYNC_RACKS_STRICT_PLACEMENT_CONFIG,
         TopicConfig.MIN_IN_SYNC_RACKS_SHADOW_CONFIG, TopicConfig.MIN_IN_SYNC_REPLICAS_INCONSISTENT_ACTION_CONFIG,
-        TopicConfig.ACKS_ALL_SCOPE_CONFIG, TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG, Flushing.NAME);
+        TopicConfig.ACKS_ALL_SCOPE_CONFIG, TopicConfig.MAX_DECOMPRESSED_MESSAGE_BYTES_CONFIG,
+        TopicConfig.FLUSH_BEFORE_ACK_CONFIG);
 
     /** The values that a topic, a broker or the cluster default has of its own. */
     public record Own(ConfigResource resource, Map<String, String> values) {

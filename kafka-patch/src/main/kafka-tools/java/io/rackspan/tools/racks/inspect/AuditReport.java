@@ -5,6 +5,7 @@ import io.rackspan.prediction.ClusterView;
 import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.RackNames;
 import io.rackspan.tools.racks.common.Report;
+import io.rackspan.tools.racks.common.UnflushedTopics;
 import io.rackspan.tools.racks.common.VoidingSettings;
 import io.rackspan.tools.racks.inspect.AuditVerb.Request;
 import io.rackspan.tools.racks.inspect.AuditVerb.Result;
@@ -32,7 +33,7 @@ record AuditReport(ClusterView view, Request request, Result result, Output outp
     private static final int SIMILAR_SHOWN = 3;
     private static final int TOPICS_IN_COMMAND = 5;
 
-    void print(VoidingSettings voiding) {
+    void print(VoidingSettings voiding, UnflushedTopics unflushed) {
         Report report = new Report(output,
             QuorumWarnings.defect(output).map(text -> text + " ").orElse("") + voiding.verdict() + verdict());
         addCauses(report);
@@ -47,6 +48,7 @@ record AuditReport(ClusterView view, Request request, Result result, Output outp
             report.note("Both racks are required by " + Report.count(bothSites, "topic")
                 + ". If a rack fails, their writes stop until you degrade them.");
         }
+        unflushed.addTo(report, output);
         WeakInternalTopics.in(view).addTo(report);
         voiding.addTo(report);
         if (request.repair() != null) {

@@ -12,6 +12,7 @@ import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.ReassignmentFile;
 import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.common.Summary;
+import io.rackspan.tools.racks.common.UnflushedTopics;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.common.VoidingSettings;
 import io.rackspan.tools.racks.connect.ClusterReader;
@@ -130,8 +131,9 @@ public final class AuditVerb implements Verb {
         Result result = new Result(findings, similar, inventory, plan, left);
         Verdict answer = Verdict.of(left.isEmpty() && similar.isEmpty() && plan.postponed().isEmpty()
             && QuorumWarnings.defect(output).isEmpty());
-        VoidingSettings voiding =
-            VoidingSettings.in(view, request.scope.topics().stream().map(view.topics()::get).toList());
+        List<Topic> topics = request.scope.topics().stream().map(view.topics()::get).toList();
+        VoidingSettings voiding = VoidingSettings.in(view, topics);
+        UnflushedTopics unflushed = UnflushedTopics.in(view, topics);
         answer = answer.and(voiding.answer());
         if (!view.elr()) { // Only then can brokers have their own min.insync.replicas.
             answer = output.confirm(answer, List.of());
@@ -146,13 +148,14 @@ public final class AuditVerb implements Verb {
             document.put("weakInternalTopics", WeakInternalTopics.in(view).topics());
             document.put("warnings", output.warnings());
             voiding.addTo(document);
+            unflushed.addTo(document);
             if (request.repair != null) {
                 document.put("repair", repair(result));
                 document.put("postponed", plan.postponed());
             }
             output.json(document);
         } else {
-            new AuditReport(view, request, result, output).print(voiding);
+            new AuditReport(view, request, result, output).print(voiding, unflushed);
         }
         return answer.exitCode();
     }

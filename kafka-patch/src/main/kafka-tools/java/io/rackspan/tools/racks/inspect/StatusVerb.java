@@ -19,7 +19,9 @@ import io.rackspan.prediction.Verdict;
 import io.rackspan.tools.racks.common.Impact;
 import io.rackspan.tools.racks.common.Outage;
 import io.rackspan.tools.racks.common.Output;
+import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.common.Summary;
+import io.rackspan.tools.racks.common.UnflushedTopics;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.common.VoidingSettings;
 import io.rackspan.tools.racks.connect.ClusterReader;
@@ -134,10 +136,14 @@ public final class StatusVerb implements Verb {
             document.put("blockedCommits", blocked);
             transactions.addTo(document);
             VoidingSettings.in(view, topics).addTo(document);
+            UnflushedTopics.in(view, topics).addTo(document);
             document.put("warnings", output.warnings());
             output.json(document);
         } else {
-            print(view, found, all, unenforced, transactions, output);
+            Report report = report(view, found, all, unenforced, transactions, output);
+            if (answer == Verdict.YES || output.isVerbose()) // During an outage the report has no room for it
+                UnflushedTopics.in(view, topics).addTo(report, output);
+            report.print();
         }
         return answer.exitCode();
     }
@@ -187,14 +193,13 @@ public final class StatusVerb implements Verb {
         return found;
     }
 
-    private static void print(ClusterView view, List<Rows> topics, RackFailures all, List<String> unenforced,
-                              StuckTransactions transactions, Output output) {
+    private static Report report(ClusterView view, List<Rows> topics, RackFailures all, List<String> unenforced,
+                                 StuckTransactions transactions, Output output) {
         List<Impact> impacts = topics.stream().map(own -> new Impact(view, own.topic, own.now())).toList();
         List<String> atEdge = topics.stream().filter(own -> own.failures().availability() == 0).map(own -> own.topic.name()).toList();
-        new StatusReport(view, impacts, transactions, output).build(atEdge, all, unenforced)
+        return new StatusReport(view, impacts, transactions, output).build(atEdge, all, unenforced)
             .details(List.of("TOPIC", "PARTITIONS", "MIN-REPLICAS", "MIN-RACKS", "RACKS-IN-SYNC", "REFUSING", "ONE-RACK-FROM-IT", "WITH-ELR", "WITH-SET",
-                "MAX-RACKS-AVAILABLE", "MAX-RACKS-DATA", "REASON"), topics.stream().map(own -> tableRow(view, own)).toList())
-            .print();
+                "MAX-RACKS-AVAILABLE", "MAX-RACKS-DATA", "REASON"), topics.stream().map(own -> tableRow(view, own)).toList());
     }
 
     private static List<Object> tableRow(ClusterView view, Rows own) {

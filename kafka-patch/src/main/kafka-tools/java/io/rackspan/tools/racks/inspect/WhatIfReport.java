@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks.inspect;
 
+import io.rackspan.metadata.Flushing;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.Loss;
 import io.rackspan.prediction.Prediction;
@@ -31,6 +32,7 @@ final class WhatIfReport {
     private final ClusterView view;
     private final Output output;
     private final List<Case> cases = new ArrayList<>();
+    private boolean isUnclean;
 
     WhatIfReport(ClusterView view, Output output) {
         this.view = view;
@@ -44,11 +46,17 @@ final class WhatIfReport {
         commits.names().forEach(topic -> findings.add(new Finding(blocked, topic)));
         String effect = commits.clause().map(clause -> clause + "; ").orElse("") + effect(quorum, impacts);
         List<List<Object>> rows = output.isVerbose() ? impacts.stream().map(WhatIfReport::row).toList() : List.of();
+        isUnclean = loss.unclean();
         cases.add(new Case(words(loss), answer, quorum, effect, findings, rows));
     }
 
     void print() {
         Report report = cases.size() == 1 ? single(cases.get(0)) : several();
+        Flushing flushing = view.flushing();
+        if (isUnclean && cases.stream().flatMap(each -> each.findings.stream()).map(Finding::topic)
+            .anyMatch(flushing::includes)) {
+            report.note("Flushed topics lose records only with the disks. For a power cut, leave out --unclean.");
+        }
         if (cases.stream().anyMatch(each -> each.quorum == Verdict.UNKNOWN)) {
             report.next("The racks of controllers " + Quorum.unknownRacks(view) + " are unknown. Run this again with "
                 + "--controller-racks ID=RACK,...");
@@ -99,7 +107,7 @@ final class WhatIfReport {
         String brokers = Outage.nodes("broker", loss.brokers());
         String lost = loss.racks().isEmpty() ? brokers
             : Outage.racks(loss.racks()) + (loss.brokers().isEmpty() ? "" : " (" + brokers + ")");
-        return lost + (loss.unclean() ? " and the unflushed data" : "");
+        return lost + (loss.unclean() ? " and their data" : "");
     }
 
     private static String effect(Verdict quorum, List<Impact> impacts) {

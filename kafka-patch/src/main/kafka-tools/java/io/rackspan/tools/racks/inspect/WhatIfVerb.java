@@ -59,7 +59,7 @@ public final class WhatIfVerb implements Verb {
         parser.addArgument("--all-racks").type(Integer.class).choices(1, 2)
             .help("Instead of --lose, try every rack (1) or every pair of racks (2).");
         parser.addArgument("--unclean").action(Arguments.storeTrue())
-            .help("Assume that unflushed data is lost too, as in a power cut.");
+            .help("Assume that their data is lost too: with the disks, or in a power cut if a topic is not flushed.");
         parser.addArgument("--reassignment").metavar("FILE")
             .help("Assume that this file for kafka-reassign-partitions.sh has been executed.");
         Invocation.addSetOption(parser);

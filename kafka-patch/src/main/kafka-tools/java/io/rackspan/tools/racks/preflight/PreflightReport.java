@@ -15,6 +15,7 @@ import io.rackspan.prediction.Verdict;
 import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.Report;
 import io.rackspan.tools.racks.common.Summary;
+import io.rackspan.tools.racks.common.UnflushedTopics;
 import io.rackspan.tools.racks.common.VoidingSettings;
 import io.rackspan.tools.racks.connect.StockSettings;
 import io.rackspan.tools.racks.connect.StockSettings.Own;
@@ -37,6 +38,8 @@ public final class PreflightReport {
     private final List<Change> changes;
     private final Verdict writes;
     private final VoidingSettings voiding;
+    private final UnflushedTopics unflushedNow;
+    private final UnflushedTopics unflushed;
     private final Output output;
     private final Map<String, Object> fields = new LinkedHashMap<>();
     private PlannedReserves reserves = PlannedReserves.NONE;
@@ -47,6 +50,8 @@ public final class PreflightReport {
         this.writes = changes.stream().map(Change::answer).reduce(Verdict.YES, Verdict::and);
         this.voiding =
             VoidingSettings.in(planned, topics.stream().map(topic -> planned.topics().get(topic.name())).toList());
+        this.unflushedNow = UnflushedTopics.in(view, topics);
+        this.unflushed = UnflushedTopics.in(planned, topics);
         this.output = output;
     }
 
@@ -210,8 +215,10 @@ public final class PreflightReport {
             document.put("topics", changes.stream().map(this::document).toList());
             document.put("warnings", output.warnings());
             voiding.addTo(document);
+            unflushed.addTo(document);
             output.json(document);
         } else {
+            unflushed.addChangeTo(report, unflushedNow, output);
             voiding.addTo(report);
             report.print();
         }
