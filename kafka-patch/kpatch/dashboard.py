@@ -169,6 +169,10 @@ _PANELS = (
         ((f"sum by (rack) ({_rate('server_ReplicaManager_ProduceReadAheadsPerSec')})", "leaders in {{rack}}"),),
     ),
     _Panel(
+        "Flush time, 99th percentile", "Rounds of flushes in the slowest log directory of a rack (level 4).", "ms",
+        ((f"max by (rack) (kafka_log_LogManager_LogDirectoryFlushTimeMs{{{_SLOW}}})", "rack {{rack}}"),),
+    ),
+    _Panel(
         "Replication by pair of racks",
         "Bytes of records that followers received. Copies from a relay count within its rack.", "Bps",
         ((f"sum by (from_rack, to_rack) ({_RACK_BYTES})", "{{from_rack}} to {{to_rack}}"),),

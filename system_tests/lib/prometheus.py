@@ -26,6 +26,7 @@ SCRAPE = "2s"
 SHORTER = 60
 _SECONDS = {"s": 1, "m": 60, "h": 3600}
 _LEAST = 5  # seconds; a rate needs two samples
+_OF_THE_MACHINE = ("RackspanLogDirectoryFilling", "RackspanFlushesSlow")
 # They exist only on a broker that has copied records, and on one that has had the relay on.
 _FOLLOWER_METERS = re.compile("RackBytesInPerSec|RelayFallbacksPerSec")
 
@@ -106,7 +107,7 @@ class Prometheus:
         """Waits until exactly these fire, apart from warnings about the machine's own disk. Raises WaitTimeout."""
 
         def same() -> bool | Pending:
-            found = {name for name in self.firing() if not name.startswith("RackspanLogDirectoryFilling")}
+            found = {name for name in self.firing() if not name.startswith(_OF_THE_MACHINE)}
             return found == set(names) or Pending(f"{sorted(found)} fire")
 
         wait_for(f"alerts {sorted(names)}", same, seconds, every=0.5)

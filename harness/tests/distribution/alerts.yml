@@ -228,6 +228,35 @@ tests:
       - eval_time: 7m
         alertname: RackspanLogDirectorySlow
         exp_alerts: []
+  - name: flushes are slow on a1, were slow on the idle b1, and are slow for a while on c1
+    interval: 1m
+    input_series:
+      - series: 'kafka_log_LogManager_LogDirectoryFlushTimeMs{job="kafka", node="a1", directory="/data", stat="99thPercentile"}'
+        values: '400x15'
+      - series: 'kafka_log_LogManager_LogDirectoryFlushTimeMs_count{job="kafka", node="a1", directory="/data"}'
+        values: '0+100x15'
+      - series: 'kafka_log_LogManager_LogDirectoryFlushTimeMs{job="kafka", node="b1", directory="/data", stat="99thPercentile"}'
+        values: '400x15'
+      - series: 'kafka_log_LogManager_LogDirectoryFlushTimeMs_count{job="kafka", node="b1", directory="/data"}'
+        values: '7x15'
+      - series: 'kafka_log_LogManager_LogDirectoryFlushTimeMs{job="kafka", node="c1", directory="/data", stat="99thPercentile"}'
+        values: '3x3 400x6 3x4'
+      - series: 'kafka_log_LogManager_LogDirectoryFlushTimeMs_count{job="kafka", node="c1", directory="/data"}'
+        values: '0+100x15'
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: RackspanFlushesSlow
+        exp_alerts: []
+      - eval_time: 15m
+        alertname: RackspanFlushesSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kafka, node: a1, directory: /data}
+            exp_annotations:
+              summary: Flushes delay acknowledgements
+              description: >-
+                In directory /data of broker a1, 1 % of the flushes take 400 ms or more. Check the volume's limits of
+                IOPS and bandwidth.
+              runbook_url: docs/operations/alerts.md#rackspanflushesslow
   - name: a log directory has failed
     interval: 15s
     input_series:

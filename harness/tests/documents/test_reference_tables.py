@@ -15,7 +15,7 @@ _TAGS = {
     "kafka.server:type=ProduceAcks": ", acks=all",
     "kafka.log:type=LogManager": ', logDirectory="/data"',
 }
-_ATTRIBUTES = {"Gauge": "Value", "Meter": "Count", "Histogram": "99thPercentile"}
+_ATTRIBUTES = {"Gauge": "Value", "Meter": "Count", "Histogram": "99thPercentile", "Timer": "99thPercentile"}
 
 
 def _java(pattern: str = "*") -> dict[str, str]:
@@ -61,7 +61,7 @@ def _registered_metrics() -> set[tuple[str, str]]:
     return {
         (_evaluate(name, source), kind)
         for source in _java().values()
-        for kind, name in re.findall(r"\.new(Gauge|Meter|Histogram)\(([\w\"]+),", source)
+        for kind, name in re.findall(r"\.new(Gauge|Meter|Histogram|Timer)\(([\w\"]+),", source)
     }
 
 

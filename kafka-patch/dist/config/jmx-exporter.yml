@@ -62,6 +62,14 @@ rules:
     name: kafka_log_LogManager_$1
     type: GAUGE
     labels: { directory: "$2" }
+  - pattern: kafka.log<type=LogManager, name=LogDirectoryFlushTimeMs, logDirectory="?(.+?)"?><>Count
+    name: kafka_log_LogManager_LogDirectoryFlushTimeMs_count
+    type: COUNTER
+    labels: { directory: "$1" }
+  - pattern: kafka.log<type=LogManager, name=LogDirectoryFlushTimeMs, logDirectory="?(.+?)"?><>(Mean|Max|50thPercentile|99thPercentile)
+    name: kafka_log_LogManager_LogDirectoryFlushTimeMs
+    type: GAUGE
+    labels: { directory: "$1", stat: "$2" }
   - pattern: kafka.server<type=ProduceAcks, name=RequestsPerSec, acks=(.+)><>Count
     name: kafka_server_ProduceAcks_Requests_total
     type: COUNTER

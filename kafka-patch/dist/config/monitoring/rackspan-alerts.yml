@@ -315,6 +315,19 @@ groups:
             Appends in directory {{ $labels.directory }} of broker {{ $labels.node }} wait during {{ $value }} % of the
             time. Run kafka-racks.sh status.
           runbook_url: docs/operations/alerts.md#rackspanlogdirectoryslow
+      # A timer keeps its percentiles while nothing is flushed, so the count has to grow too.
+      - alert: RackspanFlushesSlow
+        expr: |
+          max without (stat) (kafka_log_LogManager_LogDirectoryFlushTimeMs{stat="99thPercentile"}) > 250
+          and rate(kafka_log_LogManager_LogDirectoryFlushTimeMs_count[2m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Flushes delay acknowledgements
+          description: >-
+            In directory {{ $labels.directory }} of broker {{ $labels.node }}, 1 % of the flushes take
+            {{ $value | humanize }} ms or more. Check the volume's limits of IOPS and bandwidth.
+          runbook_url: docs/operations/alerts.md#rackspanflushesslow
       - alert: RackspanControllerMetricsMissing
         expr: |
           group by (job, cluster, namespace) (kafka_server_ReplicaManager_UnderMinRackIsrPartitionCount)
