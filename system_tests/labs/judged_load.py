@@ -29,7 +29,7 @@ from harness.soak.cycle import commits, cycle_producers, moves_on
 from system_tests.labs.stage import expect
 
 RATE = 10  # records per second of each producer
-LEVEL = 3
+LEVEL = 4
 RACKS = 2  # the cluster default of every installation; topics here do not set it
 _PATIENT = ("patient", "quorum")
 # These rules of the checker have nothing to evaluate unless a partition rejects writes, which most phases must avoid.

@@ -47,7 +47,7 @@ class FailedStart(RackTest):
             kafka.kafka.start(controller.name)
             kafka.kafka.wait_in_sync()
             expect.once_each([sent], self.read(kafka, "orders"))
-            level = "kraft.version.*FinalizedVersionLevel: 1" if stock else "rackspan.version.*FinalizedVersionLevel: 3"
+            level = "kraft.version.*FinalizedVersionLevel: 1" if stock else "rackspan.version.*FinalizedVersionLevel: 4"
             assert re.search(level, kafka.tool("kafka-features.sh", "describe"))
 
     @matrix(stock=[False, True])  # type: ignore[untyped-decorator]

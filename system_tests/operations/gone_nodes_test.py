@@ -13,7 +13,7 @@ from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.writers import Writers
 
 NODES = {"a2": {"distribution": "stock"}, "b2": {"rack": ""}, "ctrl-3": {"distribution": "stock"}}
-RAISE = "upgrade --feature rackspan.version=3"
+RAISE = "upgrade --feature rackspan.version=4"
 UNREGISTER = "no longer exist with kafka-cluster.sh unregister"
 QUORUM = "kafka-metadata-quorum.sh"
 

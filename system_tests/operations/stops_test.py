@@ -69,7 +69,7 @@ class Stops(RackTest):
 
 
 def roll_back(kafka: KafkaRacks, writers: Writers) -> None:
-    """Follows preflight from level 3 to level 0."""
+    """Follows preflight from level 4 to level 0."""
     advice = printed.run(kafka.node("a1"), printed.page("upgrade.md", kafka.bootstrap), "0 --bootstrap", code=1)
     printed.run(kafka.node("a1"), advice, "downgrade --feature rackspan.version=2")
     writers.wait_writable()

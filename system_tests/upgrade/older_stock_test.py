@@ -12,7 +12,7 @@ from system_tests.lib.upgrades import FEATURES, NODES, RATE, roll
 
 RACKS = "a:1,b:1,c:1"
 TOPICS = ("orders", "copies", "bulk")
-RAISE = ("upgrade", "--feature", "rackspan.version=3")
+RAISE = ("upgrade", "--feature", "rackspan.version=4")
 
 
 class OlderStockUpgrade(RackTest):

@@ -56,7 +56,7 @@ class Unenforced(RackTest):
         spec = self.spec("a:1,b:1", 3, settings=PATIENT, nodes=nodes, features={"rackspan.version": 0})
         with self.racks(spec, [EXITS], shared=False) as kafka:
             self.topics(kafka).create("orders", [[1, 2]])
-            kafka.tool("kafka-features.sh", "upgrade", "--feature", "rackspan.version=3")
+            kafka.tool("kafka-features.sh", "upgrade", "--feature", "rackspan.version=4")
             kafka.kafka.stop("b1")
             kafka.wait_in_sync("orders", {1})
             expect.all_ended_with(self.produce(kafka, "one-rack", "orders", 5, retries=0), 5, expect.REFUSED)

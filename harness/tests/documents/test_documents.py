@@ -123,6 +123,7 @@ SETTINGS = (
     "min.insync.racks.strict.placement",
     "min.insync.replicas.inconsistent.action",
     "acks.all.scope",
+    "flush.before.ack",
 )
 
 # Documents that assume a value of min.insync.racks on my-topic.
@@ -178,7 +179,7 @@ class Brokers:
                 Topics(self._bootstrap).unset(topic, setting)
         if lowered:
             at = f"--bootstrap-server {self._bootstrap}"
-            _run(f"bin/kafka-features.sh {at} upgrade --feature rackspan.version=3", self._env)
+            _run(f"bin/kafka-features.sh {at} upgrade --feature rackspan.version=4", self._env)
 
 
 @pytest.fixture(scope="module")
@@ -243,7 +244,7 @@ def test_commands_of(document: Path, environment: dict[str, str], brokers: Broke
     apart = [c for c in wanted if re.search(r"netns|\bapart\b", c)]
     if apart and attempt().skip_reason:  # some machines cannot have networks; the tests of the backend report why
         wanted = [c for c in wanted if c not in apart]
-    lowered = any("--remove" in c for c in wanted)
+    lowered = any("--remove" in c or " downgrade " in c for c in wanted)
     with brokers.fresh(lowered) if any("HOST:9092" in c for c in wanted) else nullcontext("") as bootstrap:
         if document.name in MIN_RACKS:
             Topics(bootstrap).set("my-topic", "min.insync.racks", MIN_RACKS[document.name])

@@ -82,7 +82,7 @@ def test_settings_unknown_to_stock_are_listed_and_removed(cluster: KafkaCluster)
     assert found.stdout.endswith("preflight --level 0 --remove\n"), found
     document = json.loads(script(*to_stock, "-o", "json").stdout)
     settings = {"acks.all.scope": "isr", "min.insync.racks": "1"}
-    assert document["answer"] == "no" and document["unknownToStock"]["level"] == 3
+    assert document["answer"] == "no" and document["unknownToStock"]["level"] == 4
     assert {"type": "brokers", "name": "", "settings": settings} in document["unknownToStock"]["settings"], document
     removed = script(*to_stock, "--remove")
     assert "Removing min.insync.racks=1 of the cluster default\n" in removed.stderr, removed
@@ -92,7 +92,7 @@ def test_settings_unknown_to_stock_are_listed_and_removed(cluster: KafkaCluster)
     for at_stock in (removed, clean):
         assert at_stock.returncode == 0, at_stock
         assert at_stock.stdout.startswith("The cluster is ready for stock Kafka"), at_stock
-    tool(cluster, "kafka-features", "upgrade", "--feature", "rackspan.version=3")
+    tool(cluster, "kafka-features", "upgrade", "--feature", "rackspan.version=4")
 
 
 def test_a_server_is_formatted_started_and_stopped(tmp_path: Path) -> None:

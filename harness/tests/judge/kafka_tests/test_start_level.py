@@ -33,7 +33,7 @@ def test_clusters_of_the_tests_start_at_the_level_of_the_option(home: Path, tmp_
 def test_a_level_that_cannot_be_had_is_refused(home: Path, tmp_path: Path) -> None:
     verify = ("verify-stock", "--store", str(tmp_path), FORMATTER)
     folder = str(find("rackspan").home)
-    for given, has in ((("4",), "rackspan has levels 0 to 3"), (("0", "--patched", folder), f"{folder} has levels 0")):
+    for given, has in ((("5",), "rackspan has levels 0 to 4"), (("0", "--patched", folder), f"{folder} has levels 0")):
         ran = rackspan(*verify, "--level", *given, home=home)
         assert ran.returncode == Exit.USAGE and has in ran.stderr.replace("\n", ""), ran.stderr
         assert f"invalid level {given[0]} of rackspan.version" in ran.stderr
