@@ -117,15 +117,20 @@ final class PowerDisk extends Disk {
         return names == null ? List.of() : Arrays.stream(names).map(folder::resolve).toList();
     }
 
+    /** The unused blocks of a journal would make hundreds of images too large. */
+    private static byte[] withoutZeros(byte[] journal) {
+        byte[] zeros = new byte[JournalFormat.BLOCK_BYTES];
+        int used = journal.length;
+        while (used > zeros.length && Arrays.equals(journal, used - zeros.length, used, zeros, 0, zeros.length)) {
+            used -= zeros.length;
+        }
+        return Arrays.copyOf(journal, used);
+    }
+
     private byte[] read(Path file) {
         try {
             byte[] bytes = Files.readAllBytes(file);
-            int used = bytes.length;
-            // The zeros of a journal would make hundreds of images too large.
-            while (isJournal(file) && used > JournalFormat.BLOCK_BYTES && bytes[used - 1] == 0) {
-                used--;
-            }
-            return used == bytes.length ? bytes : Arrays.copyOf(bytes, JournalFormat.padded(used));
+            return isJournal(file) ? withoutZeros(bytes) : bytes;
         } catch (NoSuchFileException e) {
             return new byte[0];
         } catch (IOException e) {

@@ -217,7 +217,7 @@ public class DurableLog {
         }
     }
 
-    /** Flushes a future log if the one that it replaces is flushed. Nothing may append to either meanwhile. */
+    /** Flushes what a future log has now, if the one that it is to replace is flushed. */
     public static void beforeReplacement(UnifiedLog current, UnifiedLog future) {
         DurableLog replaced = of(current);
         if (replaced.isOn) {

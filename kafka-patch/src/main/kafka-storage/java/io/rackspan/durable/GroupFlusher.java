@@ -195,7 +195,11 @@ final class GroupFlusher {
                 LOG.warn("Cannot complete the requests that waited for a flush of {}", log, e);
             }
         }
-        afterRound.accept(directory, nanos);
+        try {
+            afterRound.accept(directory, nanos);
+        } catch (RuntimeException e) {
+            LOG.warn("Cannot record the duration of a flush in {}", directory, e);
+        }
         // An interrupt that a listener has left would close the next segment that this thread touches.
         Thread.interrupted();
     }
