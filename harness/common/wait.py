@@ -1,4 +1,4 @@
-"""Waiting on a condition: the only place of the harness that sleeps."""
+"""Waits for a condition, with a label and a time limit."""
 
 from __future__ import annotations
 
