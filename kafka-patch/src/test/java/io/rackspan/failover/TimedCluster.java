@@ -44,6 +44,7 @@ final class TimedCluster implements AutoCloseable {
     final List<Integer> fenced = new ArrayList<>();
     final List<Integer> elected = new ArrayList<>();
     List<BadDirectory> badDirectories = List.of();
+    Map<Integer, FlushStall> flushStalls = Map.of();
     List<LowSpace> lowSpace = List.of();
     boolean controllerRuns = true;
     SimulatedFailover failover;
@@ -160,6 +161,7 @@ final class TimedCluster implements AutoCloseable {
             broker.lastHeartbeatMs = time.milliseconds();
             BrokerHeartbeatRequestData heartbeat = broker.heartbeat();
             LowSpace.into(heartbeat, lowSpace.stream().filter(low -> low.broker() == broker.id).toList());
+            flushStalls.getOrDefault(broker.id, FlushStall.NONE).into(heartbeat);
             failover.review(BadDirectory.into(heartbeat,
                 badDirectories.stream().filter(bad -> bad.broker() == broker.id).toList()));
             controller.heartbeat(heartbeat);

@@ -53,6 +53,7 @@ final class BrokerParts implements AutoCloseable {
     final KRaftMetadataCache cache = new KRaftMetadataCache(1, () -> KRaftVersion.LATEST_PRODUCTION);
     final TestUtils.MockAlterPartitionManager alterPartition = TestUtils.createAlterIsrManager();
     final List<Throwable> faults = new CopyOnWriteArrayList<>();
+    final LogDirFailureChannel failures = new LogDirFailureChannel(1);
     final ReplicaManager replicas;
     final BrokerMetadataPublisher publisher;
     final QuotaFactory.QuotaManagers quotas;
@@ -67,7 +68,6 @@ final class BrokerParts implements AutoCloseable {
         // Gauges of an earlier broker in this JVM would respond in place of this one's.
         TestUtils.clearYammerMetrics();
         KafkaConfig config = config(overrides);
-        LogDirFailureChannel failures = new LogDirFailureChannel(1);
         BrokerTopicStats stats = new BrokerTopicStats();
         logs = new LogManagerBuilder()
             .setLogDirs(logDirs)

@@ -252,6 +252,13 @@ public final class LeaderFixture implements AutoCloseable {
         parts.failLogDir(partition().localLogOrException().parentDir());
     }
 
+    /** The disk of that partition fails, and its flusher learns of it too. */
+    public void failLogDir(Partition partition) {
+        String directory = partition.localLogOrException().parentDir();
+        parts.failLogDir(directory);
+        parts.failures.maybeAddOfflineLogDir(directory, "The test has failed the disk", new java.io.IOException());
+    }
+
     /** Produces one record through the replica manager. The future stays open while the request waits. */
     public CompletableFuture<PartitionResponse> produce(int acks) {
         return produce(acks, AppendOrigin.CLIENT, 600_000);

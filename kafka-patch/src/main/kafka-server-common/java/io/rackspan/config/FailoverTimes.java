@@ -58,6 +58,11 @@ public final class FailoverTimes {
         return 2L * settings.timeoutMs();
     }
 
+    /** The stall of a flush from which its broker is fenced, if flushes were prompt before and are so elsewhere. */
+    public static long hungFlushMs(FailoverSettings settings) {
+        return 3L * settings.timeoutMs() / 2;
+    }
+
     /** The stall of a disk from which its broker is fenced. */
     public static long hungMs(FailoverSettings settings) {
         return 5L * settings.timeoutMs();

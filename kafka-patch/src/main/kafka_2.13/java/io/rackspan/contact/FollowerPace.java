@@ -58,7 +58,9 @@ public final class FollowerPace {
     private long absentAtMs = Long.MIN_VALUE;
     private volatile boolean isNarrow = false;
     private volatile long narrowUntilRealMs = Long.MIN_VALUE;
+    private boolean hasFlushStalled;
     private volatile long advancedAtMs;
+    private volatile long flushedAtMs;
     private volatile long fetchedAtMs;
     private volatile boolean isSuspected = false;
 
@@ -101,7 +103,8 @@ public final class FollowerPace {
         long calmPeriods = Math.max(0, Math.min(stalls, (realMs - calmSinceRealMs) / CALM_MS));
         stalls -= (int) calmPeriods;
         calmSinceRealMs += calmPeriods * CALM_MS;
-        if (advancedAtMs >= stalledAtMs) {
+        if (advancedAtMs(hasFlushStalled) >= stalledAtMs) {
+            hasFlushStalled = false;
             stalledAtMs = NOT_STALLED;
             stalls += thresholdMs() < settings.get().maxLagMs() ? 1 : 0;
             calmSinceRealMs = realMs;
@@ -109,19 +112,24 @@ public final class FollowerPace {
     }
 
     /** Records that a partition continues without the broker. */
-    public void stalled(long nowMs) {
+    public void stalled(long nowMs, boolean isFlushed) {
+        hasFlushStalled = isFlushed && (hasFlushStalled || stalledAtMs == NOT_STALLED);
         stalledAtMs = Math.min(stalledAtMs, nowMs);
     }
 
     /** Records that the broker has reported further records of any partition. */
-    public void advanced(long nowMs) {
+    public void advanced(long nowMs, boolean isFlushed) {
         if (advancedAtMs != nowMs) {
             advancedAtMs = nowMs;
         }
+        if (isFlushed && flushedAtMs != nowMs) {
+            flushedAtMs = nowMs;
+        }
     }
 
-    public long advancedAtMs() {
-        return advancedAtMs;
+    /** The last progress that counts for a topic. Other topics advance while the flushes of the broker hang. */
+    public long advancedAtMs(boolean isFlushed) {
+        return isFlushed ? flushedAtMs : advancedAtMs;
     }
 
     public void receiving(String fetcher, long fetchedSinceMs, long nowMs) {

@@ -13,6 +13,7 @@ import org.apache.kafka.storage.internals.log.DirectoryAppends;
 
 import io.rackspan.common.RackspanVersion;
 import io.rackspan.failover.BadDirectory;
+import io.rackspan.failover.FlushStall;
 import io.rackspan.failover.SlowDirectory;
 
 import java.io.File;
@@ -25,6 +26,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 
 /**
  * Reports a broker's failed, stalled and slow log directories in its heartbeats, from level 1. It neither touches a
@@ -44,9 +46,11 @@ public final class DirectoryWatch implements MetadataPublisher {
     private final Map<String, DirectoryAppends> appends = new TreeMap<>();
     private final Map<String, Integer> stalledMs = new ConcurrentHashMap<>();
     private final Map<String, SlowShare> slow = new TreeMap<>();
+    private final Map<String, FlushStalls> flushes = new TreeMap<>();
     private final KafkaMetricsGroup metrics = new KafkaMetricsGroup("kafka.log", "LogManager");
     private final ScheduledExecutorService timer =
         Executors.newSingleThreadScheduledExecutor(ThreadUtils.createThreadFactory("directory-watch", true));
+    private volatile ToLongFunction<String> flushStalledNanos = path -> 0;
     private boolean isStarted;
     private volatile boolean isReporting;
     private volatile boolean isHung;
@@ -62,9 +66,25 @@ public final class DirectoryWatch implements MetadataPublisher {
         String path = new File(directory).getAbsolutePath();
         appends.computeIfAbsent(path, DirectoryAppends::watch);
         stalledMs.put(path, 0);
-        metrics.newGauge(GAUGE, () -> stalledMs.get(path) >= BadDirectory.HUNG_MS ? 1 : 0, tags(path));
+        flushes.put(path, new FlushStalls(() -> TimeUnit.NANOSECONDS.toMillis(flushStalledNanos.applyAsLong(path))));
+        metrics.newGauge(GAUGE, () -> stalledMs(path) >= BadDirectory.HUNG_MS ? 1 : 0, tags(path));
         SlowShare share = slow.computeIfAbsent(path, added -> new SlowShare(SlowDirectory.WINDOW_MS / CHECK_MS));
         metrics.newGauge(SLOW, share::percent, tags(path));
+    }
+
+    /** A stalled flush counts like a stalled append, even while the page cache takes further appends. */
+    public void watchFlushes(ToLongFunction<String> stalledNanos) {
+        flushStalledNanos = stalledNanos;
+    }
+
+    private int stalledMs(String path) {
+        return Math.max(stalledMs.get(path), flushes.get(path).stall().currentMs());
+    }
+
+    FlushStall flushStall() {
+        return flushes.keySet().stream().filter(isOffline.negate()).map(path -> flushes.get(path).stall())
+            .reduce(FlushStall.NONE, (one, other) -> new FlushStall(Math.max(one.currentMs(), other.currentMs()),
+                Math.max(one.earlierMs(), other.earlierMs())));
     }
 
     static Map<String, String> tags(String path) {
@@ -75,7 +95,9 @@ public final class DirectoryWatch implements MetadataPublisher {
     void check() {
         appends.forEach((path, counted) -> stalledMs.put(path,
             counted.checkStalled() ? Math.min(stalledMs.get(path), Integer.MAX_VALUE - CHECK_MS) + CHECK_MS : 0));
-        isHung = stalledMs.values().stream().anyMatch(ms -> ms >= BadDirectory.HUNG_MS);
+        flushes.values().forEach(FlushStalls::check);
+        isHung = stalledMs.values().stream().anyMatch(ms -> ms >= BadDirectory.HUNG_MS)
+            || flushStall().currentMs() >= REPORTED_MS;
     }
 
     /**
@@ -101,11 +123,11 @@ public final class DirectoryWatch implements MetadataPublisher {
     List<BadDirectory> badDirectories() {
         return appends.keySet().stream()
             .map(path -> new BadDirectory(brokerId, path,
-                isOffline.test(path) ? BadDirectory.FAILED : stalledMs.get(path)))
+                isOffline.test(path) ? BadDirectory.FAILED : stalledMs(path)))
             .filter(directory -> directory.isFailed() || directory.stalledMs() >= REPORTED_MS).toList();
     }
 
-    /** True while the heartbeats report a hung directory. */
+    /** True while the heartbeats report a stall for which the controller may fence the broker. */
     public boolean reportsHang() {
         return isHung && isReporting;
     }
@@ -115,6 +137,7 @@ public final class DirectoryWatch implements MetadataPublisher {
         if (isReporting && request instanceof BrokerHeartbeatRequestData) {
             BadDirectory.into(request, badDirectories());
             SlowDirectory.into(request, slowDirectories());
+            flushStall().into(request);
         }
     }
 

@@ -83,6 +83,11 @@ final class FollowerStream {
         }
     }
 
+    /** The positions that the next request reports. */
+    Map<TopicPartition, FetchRequest.PartitionData> changes() {
+        return Collections.unmodifiableMap(changed);
+    }
+
     boolean hasChanges() {
         return !changed.isEmpty() || !forgotten.isEmpty();
     }

@@ -13,6 +13,7 @@ import org.apache.kafka.common.utils.Time;
 import io.rackspan.contact.Receipt;
 
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -43,6 +44,7 @@ public final class Receipts {
     /** Null while no receipts are wanted. */
     private Supplier<FetchRequest> emptyFetch;
     private Runnable slowBytesListener = () -> { };
+    private BooleanSupplier isPaused = () -> false;
     private Selector polledSelector;
 
     /** The response of which only a part has arrived, or null. */
@@ -78,6 +80,11 @@ public final class Receipts {
     /** @param requests builds this follower's fetch requests without partitions; null turns receipts off */
     void sendWith(Supplier<FetchRequest> requests) {
         emptyFetch = requests;
+    }
+
+    /** Sends no receipt while the condition holds. A fetcher that waits for its own disk must not be excused. */
+    void pauseWhile(BooleanSupplier condition) {
+        isPaused = condition;
     }
 
     /** The listener runs whenever more of a slow response has arrived. */
@@ -131,7 +138,7 @@ public final class Receipts {
 
     /** Sends a receipt for a fetcher that waits for a relay instead of the leader. */
     void sendNow(KafkaClient client, boolean isSlow) {
-        if (emptyFetch != null && client.isReady(secondConnection, time.milliseconds())) {
+        if (emptyFetch != null && !isPaused.getAsBoolean() && client.isReady(secondConnection, time.milliseconds())) {
             FetchRequest request = emptyFetch.get();
             receipt(time.hiResClockMs(), isSlow).into(request.data());
             StreamConnection.send(client, secondConnection.idString(), request, time.milliseconds());
@@ -184,7 +191,7 @@ public final class Receipts {
 
     private void sendIfDue(KafkaClient client, long nowMs) {
         boolean isDue = nowMs < busyUntilMs && nowMs - answeredMs >= WAIT_MS && nowMs >= nextReceiptMs
-            && client.hasInFlightRequests(leader.idString());
+            && client.hasInFlightRequests(leader.idString()) && !isPaused.getAsBoolean();
         if (!isDue && nowMs < nextUpkeepMs) {
             return;
         }

@@ -16,6 +16,8 @@ import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.server.network.BrokerEndPoint;
 
+import io.rackspan.flush.HeldFetches;
+import io.rackspan.flush.PendingFlushes;
 import io.rackspan.relay.FetcherClient;
 import io.rackspan.relay.RelayClient;
 
@@ -27,7 +29,8 @@ import java.util.function.Supplier;
 
 /**
  * A fetcher's connection to its leader, which carries either Kafka's blocking requests or a stream. A blocking request
- * ends the stream, because it would discard the stream's responses.
+ * ends the stream, because it would discard the stream's responses. Either kind of fetch first waits in
+ * {@link HeldFetches}, which to a stream's window is part of the round trip.
  */
 public final class StreamConnection implements BlockingSend {
 
@@ -35,6 +38,8 @@ public final class StreamConnection implements BlockingSend {
     public static final int MAX_IN_FLIGHT = StreamWindow.MAX_REQUESTS;
 
     private static final long POLL_MS = 1000;
+    /** The interval between looks at a held fetch whose flush does not end. */
+    private static final long HELD_POLL_MS = 100;
 
     /** A response, when its request was sent, and when it arrived. */
     record Arrival(FetchResponse response, long sentNanos, long arrivedNanos) {
@@ -47,6 +52,8 @@ public final class StreamConnection implements BlockingSend {
     private final Time time;
     private final Deque<Long> sentNanos = new ArrayDeque<>();
     private final Deque<Arrival> arrived = new ArrayDeque<>();
+    private final HeldFetches held;
+    private Runnable askListener = () -> { };
     private boolean streaming;
     private RelayClient relays;
 
@@ -57,6 +64,23 @@ public final class StreamConnection implements BlockingSend {
         this.leader = new Node(endPoint.id(), endPoint.host(), endPoint.port());
         this.node = leader.idString();
         this.time = time;
+        this.held = new HeldFetches(client::wakeup, time);
+        sender.receipts().pauseWhile(held::isHolding);
+    }
+
+    /** Makes fetches wait for these flushes, and returns this. */
+    public StreamConnection holdingFor(PendingFlushes flushes) {
+        held.waitFor(flushes);
+        return this;
+    }
+
+    HeldFetches held() {
+        return held;
+    }
+
+    /** The listener runs whenever the fetcher begins to depend on the leader, so not while all fetches are held. */
+    void onAsk(Runnable listener) {
+        askListener = listener;
     }
 
     @Override
@@ -67,7 +91,17 @@ public final class StreamConnection implements BlockingSend {
     @Override
     public ClientResponse sendRequest(AbstractRequest.Builder<? extends AbstractRequest> request) {
         endStream();
-        if (relays == null || !relays.hasRelays() || !(request instanceof FetchRequest.Builder fetch)) {
+        if (!(request instanceof FetchRequest.Builder fetch)) {
+            return sender.sendRequest(request);
+        }
+        if (held.holdsNext()) {
+            held.hold(() -> { });
+            while (held.isHolding()) {
+                await();
+            }
+        }
+        askListener.run();
+        if (relays == null || !relays.hasRelays()) {
             return sender.sendRequest(request);
         }
         return sender.sendRequest(new AbstractRequest.Builder<FetchRequest>(ApiKeys.FETCH,
@@ -181,6 +215,7 @@ public final class StreamConnection implements BlockingSend {
             client.close(node);
         }
         streaming = false;
+        held.drop();
         sentNanos.clear();
         arrived.clear();
     }
@@ -190,18 +225,29 @@ public final class StreamConnection implements BlockingSend {
         return sentNanos.size() + arrived.size();
     }
 
+    /** Sends a request of the stream, now or from a later poll. The fetcher keeps appending while it is held. */
     void send(FetchRequest request, int timeoutMs) {
+        sentNanos.add(System.nanoTime());
+        if (held.holdsNext()) {
+            held.hold(() -> transmit(request, timeoutMs));
+            held.release();
+        } else {
+            transmit(request, timeoutMs);
+        }
+    }
+
+    private void transmit(FetchRequest request, int timeoutMs) {
+        askListener.run();
         long deadline = time.milliseconds() + timeoutMs;
         // The client is not ready while it writes the previous request or re-authenticates.
         while (!client.isReady(leader, time.milliseconds())) {
             if (client.connectionFailed(leader) || time.milliseconds() > deadline) {
                 throw lost("was lost or did not accept a request within " + timeoutMs + " ms");
             }
-            poll(POLL_MS);
+            receive(POLL_MS);
         }
-        sentNanos.add(System.nanoTime());
         send(client, node, request, time.milliseconds());
-        poll(0); // The request is the follower's acknowledgement, so it must not wait for the next append.
+        receive(0); // The request is the follower's acknowledgement, so it must not wait for the next append.
     }
 
     /** Queues a request as it is, with its tagged fields, on a connection that is ready. */
@@ -217,13 +263,27 @@ public final class StreamConnection implements BlockingSend {
 
     /** Waits for the next response. The client's request timeout bounds the wait. */
     Arrival take() {
+        if (sentNanos.size() > held.size()) {
+            askListener.run();
+        }
         while (arrived.isEmpty()) {
-            poll(POLL_MS);
+            await();
         }
         return arrived.removeFirst();
     }
 
+    private void await() {
+        held.check();
+        poll(held.isHolding() ? HELD_POLL_MS : POLL_MS);
+    }
+
     void poll(long timeoutMs) {
+        if (!held.release()) {
+            receive(timeoutMs);
+        }
+    }
+
+    private void receive(long timeoutMs) {
         for (ClientResponse response : client.poll(timeoutMs, time.milliseconds())) {
             if (!(response.responseBody() instanceof FetchResponse body)) {
                 throw lost("was disconnected before the response was read");

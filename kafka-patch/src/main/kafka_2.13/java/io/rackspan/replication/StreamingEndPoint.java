@@ -26,6 +26,7 @@ import io.rackspan.common.Rule;
 import io.rackspan.config.PipeliningConfigs;
 import io.rackspan.contact.Handshakes;
 import io.rackspan.contact.PeerContacts;
+import io.rackspan.flush.HeldFetches;
 import io.rackspan.metadata.RackRules;
 import io.rackspan.relay.Reference;
 import io.rackspan.relay.RelayClient;
@@ -94,6 +95,7 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
         this.leader = Objects.requireNonNullElseGet(replicas.peerContacts(), () -> new PeerContacts(Time.SYSTEM))
             .peer(connection.brokerEndPoint().id());
         leader.probeWith(handshakes::succeed);
+        connection.onAsk(leader::asked);
         connection.receipts().onSlowBytes(() -> {
             leader.heard();
             replicas.stallWatch().foundNarrow(connection.brokerEndPoint().id());
@@ -104,13 +106,14 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
     }
 
     @Override
-    public ResultWithPartitions<Optional<ReplicaFetch>> buildFetch(
-        Map<TopicPartition, PartitionFetchState> partitions) {
+    public ResultWithPartitions<Optional<ReplicaFetch>> buildFetch(Map<TopicPartition, PartitionFetchState> all) {
         connection.recycleBuffers(); // Each round of the fetcher thread begins here, so its appends are over.
-        boolean reviewed = review(partitions.keySet());
+        boolean reviewed = review(all.keySet());
         if (relays != null) {
-            relays.review(partitions.keySet(), reviewed);
+            relays.review(all.keySet(), reviewed);
         }
+        connection.held().review(all.keySet(), reviewed);
+        Map<TopicPartition, PartitionFetchState> partitions = connection.held().fetchable(all);
         if (connection.isStreaming()) {
             Set<TopicPartition> offline = positions.update(partitions, reviewed, System.nanoTime());
             if (!wanted || stream.positions().isEmpty()) {
@@ -119,11 +122,14 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
                 distance.foundNear();
                 end("the leader is near", RETRY_NANOS);
             } else {
+                connection.held().report(stream.changes());
                 ReplicaFetch fetch = new ReplicaFetch(stream.positions(), emptyFetch());
                 return new ResultWithPartitions<>(Optional.of(fetch), offline);
             }
         }
-        return super.buildFetch(partitions);
+        ResultWithPartitions<Optional<ReplicaFetch>> built = super.buildFetch(partitions);
+        built.result().ifPresent(fetch -> connection.held().report(fetch.fetchRequest().fetchData()));
+        return built;
     }
 
     private FetchRequest.Builder emptyFetch() {
@@ -138,13 +144,16 @@ public class StreamingEndPoint extends RemoteLeaderEndPoint {
             if (relays != null) {
                 relays.prepare();
             }
-            leader.asked();
             var response = connection.isStreaming() ? exchange(request) : fetchOnce(request);
             leader.answered();
             if (relays != null) {
                 relays.fill(response, arrivedNanos);
             }
             return response;
+        } catch (HeldFetches.Dropped e) {
+            log.warn(e.getMessage());
+            connection.endStream();
+            return Map.of();
         } catch (Exception e) { // Kafka's Scala code throws undeclared checked exceptions.
             leader.failed();
             connection.endStream();

@@ -110,7 +110,7 @@ final class RelayingBrokerTest extends StalledFollowerTest {
         enable(true);
         FollowerPace pace = broker.replicas.peerContacts().peer(2).pace;
         while (pace.thresholdMs() < 4_000) {
-            pace.stalled(0);
+            pace.stalled(0, false);
             broker.produce(-1);
             pass(ROUND_MS, 2, 5);
         }

@@ -11,6 +11,7 @@ import io.rackspan.config.FailoverTimes;
 import io.rackspan.failover.BadDirectory;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.failover.EarlyFencing;
+import io.rackspan.failover.FlushStall;
 import io.rackspan.protocol.Racks;
 
 import org.slf4j.Logger;
@@ -28,6 +29,8 @@ import java.util.function.Supplier;
  *
  * <p>The disks of other replicas must have worked for as long as a hang has to last. When a stall of all disks ends,
  * the first broker to recover would otherwise make the others look hung.
+ *
+ * <p>A stalled flush stops acknowledgements at once, so a shorter one suffices if its {@link FlushStall} stands out.
  */
 final class BadDisks {
 
@@ -63,11 +66,12 @@ final class BadDisks {
     boolean review(BrokerHeartbeatRequestData heartbeat, Supplier<FailoverSettings> own, long nowMs) {
         int broker = heartbeat.brokerId();
         List<BadDirectory> directories = BadDirectory.in(heartbeat);
-        long hungMs = directories.isEmpty() ? Long.MAX_VALUE
-            : hungMs(own.get().and(ContactReport.in(heartbeat).settings()));
-        List<String> hung =
-            directories.stream().filter(each -> each.stalledMs() >= hungMs).map(BadDirectory::path).toList();
-        if (hung.isEmpty()) {
+        FailoverSettings settings =
+            directories.isEmpty() ? FailoverSettings.OFF : own.get().and(ContactReport.in(heartbeat).settings());
+        FlushStall flush = FlushStall.in(heartbeat);
+        long hungMs = FailoverTimes.hungMs(settings);
+        boolean isHung = directories.stream().anyMatch(each -> each.stalledMs() >= hungMs);
+        if (!fencesEarly(settings) || !isHung && flush.currentMs() < FailoverTimes.hungFlushMs(settings)) {
             decisions.remove(broker);
             return false;
         }
@@ -77,7 +81,9 @@ final class BadDisks {
         }
         Decision decision = decisions.get(broker);
         if (decision == null || decision.brokerEpoch != heartbeat.brokerEpoch()) {
-            return !budget.isSpent(nowMs) && tryBegin(heartbeat, hung, hungMs, nowMs);
+            IntPredicate works = isHung ? replica -> reports.hasWorkedFor(replica, hungMs)
+                : replica -> reports.flushesPromptly(replica, flush);
+            return (isHung || flush.isUnusual()) && !budget.isSpent(nowMs) && tryBegin(heartbeat, works, nowMs);
         }
         if (!holds.allowsFencing(broker)) {
             return false;
@@ -87,16 +93,16 @@ final class BadDisks {
     }
 
     /** Moves the broker's leaders if fencing it helps and is allowed. */
-    private boolean tryBegin(BrokerHeartbeatRequestData heartbeat, List<String> hung, long hungMs, long nowMs) {
+    private boolean tryBegin(BrokerHeartbeatRequestData heartbeat, IntPredicate works, long nowMs) {
         int broker = heartbeat.brokerId();
-        IntPredicate works = replica -> reports.hasWorkedFor(replica, hungMs);
         String rack = managers.brokers().brokerRegistrations().get(broker).rack().orElse(Racks.UNNAMED);
         if (!holds.allowsFencing(broker) || !helpsWrites(broker, works)
                 || !limits.tryBegin(broker, heartbeat.brokerEpoch(), rack, nowMs)) {
             budget.foundNothing(nowMs);
             return false;
         }
-        LOG.warn("Broker {} completes no append in {}. Fencing it until its disk responds.", broker, hung);
+        LOG.warn("Broker {} completes no append or flush in {}. Fencing it until its disk responds.", broker,
+            BadDirectory.in(heartbeat).stream().filter(each -> !each.isFailed()).map(BadDirectory::path).toList());
         decisions.put(broker, new Decision(heartbeat.brokerEpoch(), nowMs));
         submit.accept(() -> ControllerResult.of(moves.ledBy(broker).stream().filter(id -> holds.allowsFailover(broker))
             .flatMap(id -> moves.move(id, List.of(broker), works).stream()).toList(), null));
@@ -111,10 +117,8 @@ final class BadDisks {
                 result.isAtomic());
     }
 
-    /** The stall from which a broker is fenced. No stall is long enough while that is turned off. */
-    private long hungMs(FailoverSettings settings) {
-        return settings.fencesEarly() && Rule.EARLY_FAILOVER.isAvailable(managers.features().rackspanLevel())
-            ? FailoverTimes.hungMs(settings) : Long.MAX_VALUE;
+    private boolean fencesEarly(FailoverSettings settings) {
+        return settings.fencesEarly() && Rule.EARLY_FAILOVER.isAvailable(managers.features().rackspanLevel());
     }
 
     /**

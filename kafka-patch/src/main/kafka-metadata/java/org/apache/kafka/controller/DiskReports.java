@@ -6,7 +6,9 @@ import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
 import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.utils.Time;
 
+import io.rackspan.config.FailoverTimes;
 import io.rackspan.failover.BadDirectory;
+import io.rackspan.failover.FlushStall;
 import io.rackspan.failover.LowSpace;
 import io.rackspan.failover.SlowDirectory;
 
@@ -36,7 +38,7 @@ final class DiskReports {
 
     /** @param workingSinceMs the first of the unbroken series of heartbeats that reported no stall, or this one */
     private record Report(long atMs, long workingSinceMs, List<BadDirectory> bad, List<LowSpace> low,
-                          List<SlowDirectory> slow) { }
+                          List<SlowDirectory> slow, FlushStall flush) { }
 
     private final Map<Integer, Report> reports = new ConcurrentSkipListMap<>();
     private final Map<Uuid, Long> lastLowMs = new HashMap<>();
@@ -59,8 +61,8 @@ final class DiskReports {
                 lowSinceMs.put(each.directory(), nowMs);
             }
         }
-        reports.put(heartbeat.brokerId(),
-            new Report(nowMs, continues ? before.workingSinceMs : nowMs, bad, low, SlowDirectory.in(heartbeat)));
+        reports.put(heartbeat.brokerId(), new Report(nowMs, continues ? before.workingSinceMs : nowMs, bad, low,
+            SlowDirectory.in(heartbeat), FlushStall.in(heartbeat)));
     }
 
     /** The failed and stalled directories of all brokers. */
@@ -84,6 +86,12 @@ final class DiskReports {
     boolean hasWorkedFor(int broker, long durationMs) {
         Report report = current(broker);
         return report != null && report.atMs - report.workingSinceMs >= durationMs;
+    }
+
+    /** True if the broker has just reported that its flushes, also the recent ones, are far quicker than that one. */
+    boolean flushesPromptly(int broker, FlushStall hung) {
+        return hasWorkedFor(broker, FailoverTimes.HEARD_MS) && hung.exceeds(reports.get(broker).flush)
+            && time.hiResClockMs() - reports.get(broker).atMs <= FailoverTimes.HEARD_MS;
     }
 
     /**

@@ -29,6 +29,11 @@ public final class QuorumGates {
     private static final String BYTES = "AckedAboveHighWatermarkBytes";
     private static final String ELECTABLE = "ElectableReplicaCount";
 
+    /** Says whether the leader itself counts as a holder of the records below an offset. */
+    public interface LeaderCopy {
+        boolean holds(UnifiedLog log, long offset);
+    }
+
     private final RackGates racks;
     private final Leadership partition;
     private final Lock readLock;
@@ -36,6 +41,7 @@ public final class QuorumGates {
     private final ElectableGate electable;
     private final ElrGate elr;
     private final UnaryOperator<Tuple2<Object, Errors>> deferRejection;
+    private LeaderCopy leaderCopy = (log, offset) -> true;
 
     /**
      * @param readLock       the partition's read lock
@@ -50,6 +56,11 @@ public final class QuorumGates {
         this.electable = electable;
         this.elr = elr;
         this.deferRejection = deferRejection;
+    }
+
+    /** No quorum is complete without the leader's copy. Call it while the partition is constructed. */
+    public void countLeaderIf(LeaderCopy condition) {
+        leaderCopy = condition;
     }
 
     /** Adds the gauges of the partition; returns this. */
@@ -132,21 +143,22 @@ public final class QuorumGates {
             PartitionState state = partition.state();
             int minReplicas = partition.minReplicas(log);
             Errors error = state.isr().size() < minReplicas ? Errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND : racks.checkAfterAppend(AppendOrigin.CLIENT);
-            boolean reached = error == Errors.NONE && (log.highWatermark() >= requiredOffset || isReached(waiter, requiredOffset, state, minReplicas));
+            boolean reached = error == Errors.NONE && (log.highWatermark() >= requiredOffset || isReached(waiter, log, requiredOffset, state, minReplicas));
             return deferRejection.apply(new Tuple2<>(reached, error));
         } finally {
             readLock.unlock();
         }
     }
 
-    private boolean isReached(AckQuorum.Waiter waiter, long requiredOffset, PartitionState state, int minReplicas) {
+    private boolean isReached(AckQuorum.Waiter waiter, UnifiedLog log, long requiredOffset, PartitionState state, int minReplicas) {
         if (racks.ledger().holds() || elr.holds()) {
             quorum.misses(requiredOffset);
             return false;
         }
         int minRacks = racks.ledger().quorumRacks(state);
         List<Integer> members = electable.awaited(minReplicas, minRacks);
-        boolean reached = quorum.reached(requiredOffset, state, minReplicas, minRacks, members);
+        boolean reached = quorum.reached(requiredOffset, state, minReplicas, minRacks, members)
+            && leaderCopy.holds(log, requiredOffset);
         // Noted before the lock is given back: who joins the electable set must have it
         if (reached && members != null)
             quorum.acknowledgedBySet(waiter, requiredOffset);

@@ -69,7 +69,6 @@ public final class EarlyRemovalGate {
 
     /** Empty unless this broker leads and early removal applies. Replaced, never changed. */
     private volatile WatchedFollower[] followers = NOBODY;
-
     /** The leader epoch that the followers are timed in; null if this broker does not lead. */
     private Integer leaderEpoch;
     private boolean hasDeferredWrites = false;
@@ -116,6 +115,7 @@ public final class EarlyRemovalGate {
             }
             WatchedFollower known = find(id);
             WatchedFollower follower = known != null ? known : new WatchedFollower(id, watch, log.logEndOffset());
+            follower.lag.setFlushed(racks.isFlushed());
             if (isNewEpoch) {
                 follower.lag.restart();
                 // A new leader cannot know which replicas its predecessor removed early
@@ -144,7 +144,7 @@ public final class EarlyRemovalGate {
     /** @param hasAdvanced true if the follower has reported further records */
     public void fetched(int id, boolean hasAdvanced) {
         if (hasAdvanced && watch != null) {
-            watch.contacts().peer(id).pace.advanced(watch.clockMs());
+            watch.contacts().peer(id).pace.advanced(watch.clockMs(), racks.isFlushed());
         }
         WatchedFollower follower = find(id);
         if (follower != null) {
@@ -216,7 +216,7 @@ public final class EarlyRemovalGate {
         }
         lag.observe(end >= 0, isMember ? Math.max(end, log.highWatermark()) : end, log.logEndOffset(), nowMs);
         if (!wasOverdue && lag.isOverdue() && follower.phase() == Phase.REMOVED) {
-            follower.pace.stalled(nowMs); // Otherwise a follower whose every fetch takes too long would never return
+            follower.lag.stalled(nowMs); // Otherwise a follower whose every fetch takes too long would never return
         }
         if (isMember && lag.isAwaited() && !lag.isReplicatedElsewhere()
                 && isReplicated(lag.awaited(), isMemberOrRemoved)) {

@@ -29,11 +29,22 @@ final class FollowerLag {
     private long resumedBehind;
     private volatile long fetchedAtMs;
     private volatile boolean isLagging;
+    private boolean isFlushed;
 
     FollowerLag(FollowerPace pace, long startupMs, long logEnd) {
         this.pace = pace;
         this.startupMs = startupMs;
         this.seenLogEnd = logEnd;
+    }
+
+    /** Says whether the topic is flushed. */
+    void setFlushed(boolean flushed) {
+        isFlushed = flushed;
+    }
+
+    /** The partition continues without the follower. */
+    void stalled(long nowMs) {
+        pace.stalled(nowMs, isFlushed);
     }
 
     /** Needs no lock. */
@@ -94,7 +105,7 @@ final class FollowerLag {
     /** Partitions take turns in a busy fetcher, so progress on another one counts while this one is fetched too. */
     private long progressAtMs() {
         return awaitsFirstFetch ? awaitedSinceMs + startupMs
-            : Math.max(awaitedSinceMs, Math.min(pace.advancedAtMs(), fetchedAtMs + startupMs));
+            : Math.max(awaitedSinceMs, Math.min(pace.advancedAtMs(isFlushed), fetchedAtMs + startupMs));
     }
 
     private boolean isCatchingUp(long behind, long nowMs) {

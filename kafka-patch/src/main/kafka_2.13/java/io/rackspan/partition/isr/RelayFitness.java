@@ -17,6 +17,6 @@ final class RelayFitness {
     }
 
     private static long idleMs(FollowerPace pace, StallWatch watch) {
-        return watch.clockMs() - Math.max(pace.advancedAtMs(), pace.receivingAtMs(Long.MAX_VALUE));
+        return watch.clockMs() - Math.max(pace.advancedAtMs(false), pace.receivingAtMs(Long.MAX_VALUE));
     }
 }

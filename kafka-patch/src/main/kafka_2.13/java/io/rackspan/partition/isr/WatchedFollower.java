@@ -53,7 +53,7 @@ final class WatchedFollower {
     void proposed(long brokerEpoch) {
         phase = Phase.PROPOSED;
         proposedBrokerEpoch = brokerEpoch;
-        pace.stalled(watch.clockMs());
+        lag.stalled(watch.clockMs());
     }
 
     /** False shortly after the controller has rejected its removal. */

@@ -99,6 +99,11 @@ public final class RackGates {
         return rules().applies(rule, topic);
     }
 
+    /** True if the topic's records are flushed before they are confirmed. */
+    public boolean isFlushed() {
+        return rules().isFlushed(topic);
+    }
+
     /** The racks of brokers now. */
     public BrokerRacks brokerRacks() {
         return metadata.brokerRacks();
