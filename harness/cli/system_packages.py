@@ -54,6 +54,7 @@ BUILD = (JAVA, Need(("gradle",), _on_path("gradle")), GIT)
 SHELLCHECK = Need(("shellcheck",), _on_path("shellcheck"), "the check of shell scripts")
 DEBIAN = Need(("dpkg",), _on_path("dpkg-deb"))
 NETWORKS = Need(("iptables",), _on_path("iptables"), "clusters on the netns backend", named=True)
+PROCESSES = Need(("procps",), _on_path("ps"), "Kafka's own system tests")
 CLIENTS = (
     Need(("nodejs", "npm"), _on_path("npm"), "the Node clients"),
     Need(("golang-go",), _on_path("go"), "the Go clients"),

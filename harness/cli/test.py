@@ -24,6 +24,7 @@ from harness.cli.system_packages import (
     FILE_SYSTEMS,
     GIT,
     NETWORKS,
+    PROCESSES,
     PROMETHEUS,
     SHELLCHECK,
     install,
@@ -34,6 +35,8 @@ from harness.common.installation import is_installed
 from harness.common.junit_report import results_folder
 from harness.common.paths import project_root
 from harness.distribution.build import archive_spark_classes, build, fetch_object_store, gradle
+from harness.ducktape_support.kafkatest.run import SUMMARY
+from harness.ducktape_support.kafkatest.settings import Settings, has_kafkatest
 from harness.ducktape_support.options import Options
 from harness.ducktape_support.session import failures, left_out, read_report
 from harness.ducktape_support.suites import CLIENT_TESTS, chosen_tests, include
@@ -127,6 +130,27 @@ def test(
         str | None,
         typer.Option("--globals", metavar="JSON|FILE", help="Globals of ducktape.", show_default="none"),
     ] = None,
+    racks: Annotated[
+        bool,
+        typer.Option("--racks", help="Give the brokers of Kafka's own tests racks, and topics min.insync.racks=2."),
+    ] = False,
+    old_kafka: Annotated[
+        list[Path] | None,
+        typer.Option(
+            metavar="FOLDER",
+            help="An unpacked older release for Kafka's own tests; can be repeated.",
+            show_default="assembled from Maven Central",
+        ),
+    ] = None,
+    parallel: Annotated[
+        int | None,
+        typer.Option(
+            min=1,
+            metavar="COUNT",
+            help="Number of Kafka's own tests to run in parallel.",
+            show_default="as cores and memory allow",
+        ),
+    ] = None,
 ) -> None:
     """Run the default tests, selected stages, or selected system tests. Failures are listed first."""
     folder = results_folder()
@@ -146,7 +170,8 @@ def test(
             observed=f"system tests: {' '.join(suites)}",
             do="pass either system tests or stages",
         )
-    request = Request(suites or [], distribution, Options(repeat, parameters, globals_))
+    for_kafkatest = Settings(racks, old_kafka or (), parallel)
+    request = Request(suites or [], distribution, Options(repeat, parameters, globals_), for_kafkatest)
     suites = request.checked_suites(with_stages=bool(stage or full or show or in_parts or changed))
     if not suites and is_installed():
         raise usage_error(
@@ -188,6 +213,8 @@ def test(
     times = test_times.write(folder, results, ready - begin, time.monotonic() - ready)
     junit = junit_report.write(folder, test_stages.suites(results))
     report_failures(folder)
+    if (folder / SUMMARY).is_file():
+        err.print((folder / SUMMARY).read_text(encoding="utf-8").rstrip(), markup=False)
     if whole and not full and not changed:
         err.print(stage_list.skipped_without_full(listed), markup=False)
     err.print(f"durations of the stages and the slowest tests: {times}", markup=False)
@@ -252,8 +279,10 @@ def _for_changes(
 
 def _prepare(stages: list[str], tests: list[Path], *, full: bool, checks: bool, progress: ConsoleProgress) -> None:
     """Installs and brings up to date what the tests run on; with `checks` also looks at patches and jars."""
+    of_kafka = has_kafkatest(tests)
     clients = {ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, CLIENT_TESTS)
     needs = [*BUILD, NETWORKS, *(CLIENTS if clients else ()), *((SHELLCHECK,) if "shellcheck" in stages else ())]
+    needs += [PROCESSES] if of_kafka or "harness" in stages else []
     of_harness = {"harness", "harness clusters"} & set(stages)
     needs += [*(BACKENDS if of_harness else ()), *((BROWSER,) if "analysis" in stages else ())]
     needs += [FILE_SYSTEMS] if full or SAFETY_STAGES.keys() & stages else []

@@ -23,10 +23,15 @@ from ducktape.tests import runner, runner_client
 from ducktape.tests.result import TestResult
 from ducktape.tests.scheduler import TestScheduler
 
+from harness.common.atomic_files import write_aside
 from harness.common.paths import project_root
+from harness.common.progress import Progress
 from harness.common.retry_policy import TIMEOUTS, is_retryable
 from harness.ducktape_support.caller import own_python_path
-from harness.ducktape_support.options import GLOBALS_FILE, LEFT_OUT
+from harness.ducktape_support.kafkatest import admission, needs, services, settings
+from harness.ducktape_support.nodes.driver import join_on_allocation, uses_rackspan
+from harness.ducktape_support.nodes.fleet import FLEET
+from harness.ducktape_support.options import GLOBALS_FILE, LEFT_OUT, SKIPPED_FILE
 from harness.ducktape_support.reuse import is_last
 from harness.ducktape_support.set_up import raised_in_set_up
 from harness.ducktape_support.strict_loader import StrictLoader
@@ -40,11 +45,33 @@ class BySpec(TestScheduler):  # type: ignore[misc]  # ducktape has no types
         self._test_context_list.sort(key=lambda test: turn(test.function, test.cls))
 
 
+class SideBySide(runner.TestRunner):  # type: ignore[misc]  # ducktape has no types
+    """Runs Kafka's tests in parallel while the machine has room for their nodes. Others run as ducktape is set to."""
+
+    def __init__(self, cluster: Any, session: Any, logger: Any, tests: list[Any], *more: Any, **named: Any) -> None:
+        super().__init__(cluster, session, logger, tests, *more, **named)
+        self._sharing = {test.test_id for test in tests if admission.may_share(test)}
+        if self._sharing:
+            given = session.globals.get(settings.key(settings.PARALLEL))
+            self.max_parallel, self._room = (given, sys.maxsize) if given else (sys.maxsize, admission.capacity())
+            self._first_free, self.scheduler.peek = self.scheduler.peek, self._next
+
+    def _next(self) -> Any:
+        test = self._first_free()
+        if test is None or not self.active_tests:
+            return test
+        if not {test.test_id, *(key.test_id for key in self.active_tests)} <= self._sharing:
+            return None
+        nodes = [test.expected_num_nodes, *map(len, self._test_cluster.values())]
+        return test if sum(max(count, 1) for count in nodes) <= self._room else None
+
+
 class Interruptible(runner_client.RunnerClient):  # type: ignore[misc]  # ducktape has no types
     """A test's process that ends when it is terminated; ducktape's own takes that for a failure and tries again."""
 
     def _sigterm_handler(self, signum: int, frame: Any) -> None:
         self.deflake_num = 1
+        FLEET.halt()
         super()._sigterm_handler(signum, frame)
 
 
@@ -62,6 +89,28 @@ class SelectiveRetries(Interruptible):
         if not is_retryable(e, in_set_up=raised_in_set_up(e), timeouts=(*TIMEOUTS, errors.TimeoutError)):
             self.deflake_num = min(self.deflake_num, self._attempt)
         return super()._exc_msg(e)
+
+
+class WithNodes(SelectiveRetries):
+    """A test's process in which each attempt has new isolated nodes, with what Kafka's tests need on them."""
+
+    def _collect_test_context(self, **metadata: Any) -> Any:
+        context = super()._collect_test_context(**metadata)
+        if settings.is_kafkatest(Path(context.file)) and not context.ignore:
+            results = Path(context.results_dir(context, self.test_index))
+            if reason := needs.provide(context, Progress()):
+                write_aside(results / SKIPPED_FILE, reason)
+                context.ignore = True
+            services.adapt(context.globals, results)
+        if not uses_rackspan(context.cls):
+            join_on_allocation(self.cluster)
+        return context
+
+    def _do_run(self, num_runs: int) -> Any:
+        try:
+            return super()._do_run(num_runs)
+        finally:
+            FLEET.end()
 
 
 def turn(function: Any, cls: Any) -> tuple[str, bool]:
@@ -106,7 +155,8 @@ class PrivateGlobals(ducktape.SessionContext):  # type: ignore[misc]  # ducktape
 def main() -> None:
     """Runs ducktape in the caller's folder, and writes only below the results folder."""
     runner.TestScheduler = BySpec
-    runner_client.RunnerClient = SelectiveRetries
+    ducktape.TestRunner = SideBySide
+    runner_client.RunnerClient = WithNodes
     ducktape.TestLoader = StrictLoader
     ducktape.FailedTestSymbolReporter = FailedSymbols
     ducktape.SessionContext = PrivateGlobals

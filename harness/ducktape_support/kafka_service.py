@@ -35,6 +35,7 @@ from harness.ducktape_support.end_checks import (
     shut_down,
     written_since,
 )
+from harness.ducktape_support.nodes.fleet import FLEET
 from harness.ducktape_support.reuse import made_reusable
 from harness.ducktape_support.shared_clusters import SharedCluster, SharedClusters
 from harness.ducktape_support.slot_service import SlotService
@@ -317,6 +318,7 @@ class KafkaRacks(SlotService):
 
     def _bind(self, kafka: KafkaCluster) -> None:
         self.spec, self.plan = kafka.state.spec, kafka.plan  # its addresses depend on what else is up
+        FLEET.offer(kafka.plan.listeners)
         waiting = list(self.nodes)
         for n in kafka.select("all"):
             slot = next(s for s in waiting if s.node_type == n.node.rack)

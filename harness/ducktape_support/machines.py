@@ -10,7 +10,7 @@ from ducktape.cluster.cluster_node import ClusterNode
 
 from harness.common.errors import environment_error, usage_error
 from harness.common.validation import validated
-from harness.ducktape_support.host_account import HostAccount
+from harness.ducktape_support.rack_cluster import Slot
 from harness.spec import inventory
 from harness.spec.cluster_spec import ClusterSpec
 
@@ -53,7 +53,7 @@ def hosts(reserved: Sequence[tuple[ClusterNode, str]]) -> list[inventory.Machine
 def _is_machine(node: ClusterNode) -> bool:
     """False for slots, and for the nodes of ducktape's LocalhostCluster, which have no address of their own."""
     account = node.account
-    if isinstance(account, HostAccount):
+    if isinstance(node, Slot):
         return False
     return bool(account.externally_routable_ip) or account.ssh_config.hostname != "localhost"
 

@@ -17,6 +17,7 @@ from harness.input_files import limits
 
 GLOBALS_FILE = "RACKSPAN_GLOBALS_FILE"  # environment variable of ducktape
 LEFT_OUT = "left out: "  # starts a line of ducktape's output that names tests which do not run
+SKIPPED_FILE = "skipped.txt"  # in the results of a test: why it cannot run here
 _CONFIG_BYTES = 16 * limits.KIB  # The time to parse it grows with the square of its options.
 
 

@@ -1,7 +1,7 @@
 """The cluster that ducktape hands to tests: slots by rack, and slots for clients.
 
 Named on ducktape's command line (`--cluster harness.ducktape_support.rack_cluster.RackCluster`). A slot stands for a
-machine; which address and folder it has is settled when a service brings its nodes up.
+machine. It is an isolated node, unless one of Rackspan's services takes it and binds it to a host of its own.
 """
 
 from __future__ import annotations
@@ -21,11 +21,23 @@ from harness.backends.local import LocalHost
 from harness.common.errors import usage_error
 from harness.common.paths import state_home
 from harness.ducktape_support.host_account import HostAccount
+from harness.ducktape_support.nodes.account import NodeAccount
+from harness.ducktape_support.nodes.network import address_of
 from harness.input_files import limits
 
 CLIENT = "client"
 SLOTS = {"a": 24, "b": 24, "c": 24, "d": 24, CLIENT: 160}
 _MOST_SLOTS = 10_000
+
+
+class Slot(ClusterNode):  # type: ignore[misc]  # ducktape has no types
+    """A node whose `account` is `isolated`, or `on_host` while one of Rackspan's services has it."""
+
+    def __init__(self, name: str, node_type: str, addresses: Mapping[str, str]) -> None:
+        self.isolated = NodeAccount(name, node_type, addresses)
+        self.on_host = HostAccount(name, node_type, LocalHost(name, "127.0.0.1", str(state_home() / "hosts" / name)))
+        # ducktape looks for the type on the node, not on its account
+        super().__init__(self.isolated, node_type=node_type)
 
 
 class RackCluster(Cluster):  # type: ignore[misc]  # ducktape has no types
@@ -43,9 +55,10 @@ class RackCluster(Cluster):  # type: ignore[misc]  # ducktape has no types
             machines = JsonCluster(data)
             self._free.add_nodes(machines.alloc(machines.available()))
             return
-        for node_type, count in _slots(data, cluster_file).items():
-            for number in range(1, count + 1):
-                self._free.add_node(_node(node_type, number))
+        counts = _slots(data, cluster_file)
+        types = {f"{kind}-{number}": kind for kind, count in counts.items() for number in range(1, count + 1)}
+        addresses = {name: address_of(number) for number, name in enumerate(types, 1)}
+        self._free.add_nodes([Slot(name, kind, addresses) for name, kind in types.items()])
 
     def do_alloc(self, cluster_spec: NodesSpec) -> list[ClusterNode]:
         """Takes nodes out. Raises InsufficientResourcesError."""
@@ -69,21 +82,16 @@ class RackCluster(Cluster):  # type: ignore[misc]  # ducktape has no types
 
 
 def nodes_by_type(types: Iterable[str]) -> NodesSpec:
-    """A request for one node of each type named, with repetition."""
-    return NodesSpec(nodes=[NodeSpec("linux", node_type) for node_type in types])
+    """The request of a service of Rackspan for one slot of each type named, with repetition."""
+    spec = NodesSpec(nodes=[NodeSpec("linux", node_type) for node_type in types])
+    spec.is_for_hosts = True
+    return spec
 
 
 def has_slots(cluster: Any, types: Iterable[str]) -> bool:
     """Whether a test's cluster has slots of all these types."""
     nodes = getattr(cluster, "nodes", ())
-    return set(types) <= {node.node_type for node in nodes if isinstance(node.account, HostAccount)}
-
-
-def _node(node_type: str, number: int) -> ClusterNode:
-    slot = f"{node_type}-{number}"
-    host = LocalHost(slot, "127.0.0.1", str(state_home() / "hosts" / slot))
-    # ducktape looks for the type on the node, not on its account
-    return ClusterNode(HostAccount(slot, node_type, host), node_type=node_type)
+    return set(types) <= {node.node_type for node in nodes if isinstance(node, Slot)}
 
 
 def _read(cluster_file: str | None) -> Any:

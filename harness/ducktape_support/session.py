@@ -21,10 +21,6 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from harness.backends.host import Capability
-from harness.backends.network import namespaces
-from harness.backends.network.netns_support import attempt
-from harness.backends.registry import BACKENDS
 from harness.common.atomic_files import write_aside
 from harness.common.errors import Exit, RackspanError, usage_error
 from harness.common.junit_report import Case, State, as_xml
@@ -34,7 +30,8 @@ from harness.common.progress import Progress
 from harness.common.wait import wait_for
 from harness.distribution.locate import UNDER_TEST, anchored, find
 from harness.ducktape_support.caller import command_line, own_python_path
-from harness.ducktape_support.options import GLOBALS_FILE, LEFT_OUT, Options
+from harness.ducktape_support.network_rights import network_rights
+from harness.ducktape_support.options import GLOBALS_FILE, LEFT_OUT, SKIPPED_FILE, Options
 from harness.ducktape_support.session_load_client import session_load_client
 from harness.ducktape_support.shared_clusters import SharedCluster, session_clusters
 from harness.ducktape_support.stale_clusters import remove_abandoned
@@ -148,7 +145,7 @@ def run_suite(
         progress.note(f"cluster {name} of an interrupted session removed")
     folder = results.resolve() / f"{datetime.now(UTC):%Y%m%dT%H%M%S.%fZ}"
     folder.mkdir(parents=True)
-    rights, no_networks = _rights(globals_)
+    rights, no_networks = network_rights(globals_)
     if no_networks:
         progress.note(f"tests that need networks between racks are skipped: {no_networks}")
     command = [*rights, sys.executable, "-P", "-m", "harness.ducktape_support.ducktape_main", "--cluster", CLUSTER]
@@ -258,6 +255,8 @@ def _outcome(row: Mapping[str, Any], folder: Path) -> TestOutcome:
     symbol = f"{file}::{row['cls_name']}.{row['function_name']}{row.get('cell', '')}"
     seconds = float(row["run_time_seconds"])
     status, logs = str(row["test_status"]).upper(), folder / str(row["relative_results_dir"])
+    if status == "IGNORE":
+        why = (logs / SKIPPED_FILE).read_text(encoding="utf-8") if (logs / SKIPPED_FILE).is_file() else "ignored"
     return TestOutcome(
         name, status, seconds, why, logs, symbol, tuple(row.get("options", ())), str(row.get("summary", ""))
     )
@@ -321,23 +320,7 @@ def _end(process: subprocess.Popen[str]) -> None:
     process.wait()
 
 
-def _rights(globals_: Mapping[str, Any]) -> tuple[list[str], str]:
-    """The command that ducktape is started with, so that it may make networks: once it has threads it is too late; and
-    why there are none, "" if there are.
-    """
-    name = globals_.get("backend", "local")
-    if name not in BACKENDS:
-        raise usage_error(
-            f"backend {name!r} not found", observed=f"known: {', '.join(BACKENDS)}", do="choose one of them"
-        )
-    skip_reason = attempt().skip_reason
-    why = skip_reason
-    if "backend" in globals_ and Capability.DELAY not in BACKENDS[name].capabilities:
-        why = f"the {name} backend has none"
-    return [] if skip_reason and name != "netns" else namespaces.user_prefix(), why
-
-
-class _Lines(Progress):
+class PrintedProgress(Progress):
     """Progress as plain lines, at once."""
 
     def note(self, text: str) -> None:
@@ -364,7 +347,14 @@ def main() -> int:
         globals_ = dict(g.split("=", 1) for g in given.globals)
         options = Options(given.repeat, given.parameters, given.all_globals)
         result = run_suite(
-            given.paths, given.results, globals_, _Lines(), given.attempts, given.subset, given.subsets, options
+            given.paths,
+            given.results,
+            globals_,
+            PrintedProgress(),
+            given.attempts,
+            given.subset,
+            given.subsets,
+            options,
         )
     except RackspanError as e:
         print(e, file=sys.stderr)

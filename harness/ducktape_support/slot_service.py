@@ -32,6 +32,20 @@ class SlotService(Service):  # type: ignore[misc]  # ducktape has no types
         """The cluster from which ducktape allocates the nodes of this service."""
         return self._slots
 
+    def allocate_nodes(self) -> None:
+        """Takes the slots, with their accounts on this machine."""
+        super().allocate_nodes()
+        for slot in self.nodes:
+            slot.isolated.logger, slot.on_host.logger = None, self.logger
+            slot.account = slot.on_host
+
+    def free(self) -> None:
+        """Returns the slots, which are isolated nodes for the next service."""
+        slots = list(self.nodes)
+        super().free()
+        for slot in slots:
+            slot.account = slot.isolated
+
 
 def _export_checkout() -> None:
     """Lets Python clients import the harness. Plain ducktape adds a checkout only to its own `sys.path`."""

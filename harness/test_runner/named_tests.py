@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+import json
+import sys
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from harness.common.errors import usage_error
 from harness.common.paths import project_root
 from harness.distribution.locate import KINDS, find
+from harness.ducktape_support.kafkatest.run import FIRST_RUN
+from harness.ducktape_support.kafkatest.settings import Settings, has_kafkatest
 from harness.ducktape_support.options import Options
+from harness.ducktape_support.suites import chosen_tests
 from harness.spec.cluster_spec import parse
 from harness.test_runner.stage_list import PLAN, SYSTEM_TESTS, system_tests
 from harness.test_runner.test_stages import Stage
@@ -26,6 +31,7 @@ class Request:
     suites: Sequence[str]
     distribution: str | None
     options: Options
+    for_kafkatest: Settings = field(default_factory=Settings)
 
     def checked_suites(self, *, with_stages: bool) -> list[str]:
         """The suites to run; none if stages run instead. Raises RackspanError for an option that cannot apply."""
@@ -43,6 +49,13 @@ class Request:
                 observed=f"system tests: {' '.join(self.suites) or 'none'}",
                 do="pass file::Class.method with either @JSON or --parameters",
             )
+        if self.for_kafkatest.flags and not has_kafkatest(chosen_tests(self.suites)):
+            raise usage_error(
+                f"{' and '.join(self.for_kafkatest.flags)} can only be used with Kafka's own tests",
+                observed=f"system tests: {' '.join(self.suites) or 'none'}",
+                do="name a file, a folder or a suite of tests/kafkatest",
+            )
+        self.for_kafkatest.as_globals()  # reports a wrong folder before the build
         name = self._build()
         kind = name if name is None or name in KINDS else find(name).kind  # ours may not be built yet
         if self.suites or kind is None:
@@ -51,6 +64,11 @@ class Request:
 
     def stage(self, suites: Sequence[str], folder: Path) -> Stage:
         """The stage that runs the suites in the current folder, with its results below `folder`."""
+        if has_kafkatest(chosen_tests(suites)):
+            more = self.for_kafkatest.as_globals() | ({"distribution": self._build()} if self.distribution else {})
+            command = [sys.executable, "-m", "harness.ducktape_support.kafkatest.run", f"--results={folder}"]
+            command += [f"--folder={Path.cwd()}", f"--settings={json.dumps(more)}", *self.options.arguments()]
+            return Stage(SYSTEM_TESTS, [*command, "--", *suites], folder / FIRST_RUN, _LIMIT, shows_output=True)
         build = [] if self.distribution is None else [f"--global=distribution={self._build()}"]
         arguments = [f"--folder={Path.cwd()}", *build, *self.options.arguments(), "--", *suites]
         return replace(system_tests(SYSTEM_TESTS, arguments, folder), limit=_LIMIT)

@@ -42,6 +42,7 @@ class Stage:
     limit: float = 3600.0
     teardown: float = 120.0
     alone: bool = False  # Its verdict depends on timing, so no other stage may run beside it.
+    shows_output: bool = False  # Its lines are its progress, and are shown also without a terminal.
 
 
 @dataclass(frozen=True)
@@ -161,7 +162,7 @@ def _measured_run(stage: Stage, logs: Path, progress: Progress, running: TaskGro
     counted = Counts()
     try:
         with progress.step(stage.name) as update:
-            _execute(stage, log, cpu, update, running)
+            _execute(stage, log, cpu, progress.note if stage.shows_output else update, running)
     except RackspanError as e:
         failure = e
     wall = time.monotonic() - started
@@ -202,7 +203,8 @@ def _execute(stage: Stage, log: Path, cpu: Path, update: Update, running: TaskGr
         observed = f"timed out after {stage.limit / 60:.0f} minutes; last output:\n{tail or '(nothing)'}"
         raise RackspanError(stage.name, observed=observed, do=f"see {log}")
     if code:
-        raise RackspanError(stage.name, observed=f"exit code {code}\n{tail}", do=f"see {log}")
+        observed = f"exit code {code}" if stage.shows_output else f"exit code {code}\n{tail}"
+        raise RackspanError(stage.name, observed=observed, do=f"see {log}")
 
 
 def _seconds(cpu: Path) -> float:

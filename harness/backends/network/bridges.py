@@ -18,6 +18,7 @@ _BURST, _QUEUED_MS = 65_536, 200  # bytes that pass at once; how long packets wa
 _ROOT = 0xFFFFFFFF  # of what shapes an interface
 _RTO_MAX = "/proc/sys/net/ipv4/tcp_rto_max_ms"  # since Linux 6.15
 _NUD_PERMANENT = 0x80
+_BRIDGE_MAC = "02:00:00:00:00:01"
 
 
 def build(plan: Plan) -> dict[str, int]:
@@ -40,13 +41,40 @@ def build(plan: Plan) -> dict[str, int]:
         for node in plan.nodes:
             networks[node.name] = new_network()
             cable(router, port_of(plan, node.name), interface(racks, node.rack), networks[node.name])
-            with _inside(networks[node.name]):
+            with inside(networks[node.name]):
                 mac = _host(node.address, gateway(plan, node.rack), plan.spec.fast_reconnect)
             if not plan.spec.fast_reconnect:
                 # Without a permanent entry, ARP fails for a disconnected host and ends connection attempts after 3 s.
                 bridge = _index(router, interface(racks, node.rack))
                 router.neigh("add", dst=node.address, lladdr=mac, ifindex=bridge, state=_NUD_PERMANENT)
     return networks
+
+
+def build_single(bridge: str, address: str, prefix: int) -> int:
+    """Moves this thread to a new network with one bridge, and returns an open file of it. Raises OSError."""
+    unshare(CLONE_NEWNET)
+    sysctl("/proc/sys/net/ipv4/ip_forward", "1")  # It has no other route, so it reports that at once.
+    with IPRoute() as router:
+        _up(router, "lo")
+        # A bridge without an address of its own changes it as ports are added, and hosts keep the old one.
+        router.link("add", ifname=bridge, kind="bridge", address=_BRIDGE_MAC)
+        router.addr("add", index=_index(router, bridge), address=address, prefixlen=prefix)
+        _up(router, bridge)
+    return _here()
+
+
+def attach(network: int, port: str, bridge: str, address: str, via: str, prefix: int) -> None:
+    """Makes a network a host on a bridge of this thread's network. Raises OSError."""
+    with IPRoute() as router:
+        cable(router, port, bridge, network)
+    with inside(network):
+        _host(address, via, True, prefix)
+
+
+def add_local_address(address: str) -> None:
+    """Gives this thread's network one more address, unless it has it."""
+    with IPRoute() as host:
+        host.addr("replace", index=_index(host, "lo"), address=address, prefixlen=32)
 
 
 def new_network() -> int:
@@ -91,7 +119,8 @@ def port_of(plan: Plan, name: str) -> str:
 
 
 @contextmanager
-def _inside(network: int) -> Iterator[None]:
+def inside(network: int) -> Iterator[None]:
+    """Moves this thread into a network for the time of a block. Raises OSError."""
     here = _here()
     setns(network, CLONE_NEWNET)
     try:
@@ -105,14 +134,14 @@ def _here() -> int:
     return os.open("/proc/thread-self/ns/net", os.O_RDONLY | os.O_CLOEXEC)
 
 
-def _host(address: str, via: str, fast_reconnect: bool) -> str:
+def _host(address: str, via: str, fast_reconnect: bool, prefix: int = 24) -> str:
     """Sets up the network that this thread is in as a host's, and returns its MAC address."""
     if fast_reconnect:
         with suppress(FileNotFoundError):
             sysctl(_RTO_MAX, "1000")  # else a connection tries again only long after a cut has healed
     with IPRoute() as host:
         _up(host, "lo")
-        host.addr("add", index=_index(host, "eth0"), address=address, prefixlen=24)
+        host.addr("add", index=_index(host, "eth0"), address=address, prefixlen=prefix)
         _up(host, "eth0")
         host.route("add", dst="default", gateway=via)
         return str(host.get_links(_index(host, "eth0"))[0].get_attr("IFLA_ADDRESS"))
@@ -145,7 +174,7 @@ def shape(plan: Plan, networks: Mapping[str, int], narrow: Mapping[str, str]) ->
         rate = bits(narrow[node.name]) if node.name in narrow else None
         with IPRoute() as router:
             _limit(router, port_of(plan, node.name), rate)
-        with _inside(networks[node.name]), IPRoute() as host:
+        with inside(networks[node.name]), IPRoute() as host:
             _limit(host, "eth0", rate)
 
 

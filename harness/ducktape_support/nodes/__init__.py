@@ -1,0 +1,1 @@
+"""Isolated machines for ducktape services that are not Rackspan's own."""
