@@ -12,11 +12,11 @@ from harness.backends.local import LocalBackend
 from harness.backends.registry import BACKENDS
 from harness.cluster import cluster_folders, node_operations, security, storage
 from harness.cluster.cluster_folders import alone, names
-from harness.cluster.disk_image import images
+from harness.cluster.disk_image import DiskImage, images, obstacle
 from harness.cluster.dynamic_defaults import ensure_defaults
 from harness.cluster.members import Members
 from harness.cluster.node import KafkaNode, count_of
-from harness.common.errors import RackspanError, usage_error
+from harness.common.errors import RackspanError, environment_error, usage_error
 from harness.common.only_as_default import ONLY_AS_DEFAULT
 from harness.common.own_files import not_ours
 from harness.common.paths import BLOCKS, claim_block, clusters_folder, release_block
@@ -63,6 +63,7 @@ def up(spec: ClusterSpec, seconds: float, progress: Progress, *, tied: bool) -> 
         distribution = find(spec.distribution)
         spec = _with_supported_quorum(spec)
         _check_settings(spec, distribution, progress)
+        _check_disks(spec)
         cluster_folders.create(folder)
         block = _claim(folder, spec)
         state = cluster_state.State(
@@ -159,6 +160,7 @@ def _begin(members: Members, seconds: float) -> None:
         members.each(nodes, KafkaNode.write_config)
         security.provide(members.folder, members.plan, nodes)
         storage.format_cluster(nodes, members.state.cluster_id, members.state.spec.features)
+        members.each(members.select("brokers"), _create_disks)
     members.want(nodes, "running")
     try:
         node_operations.form_quorum(members, seconds)
@@ -168,6 +170,21 @@ def _begin(members: Members, seconds: float) -> None:
         members.enter_phase("failed")
         raise
     members.enter_phase("up")
+
+
+def _check_disks(spec: ClusterSpec) -> None:
+    """Raises RackspanError (exit code 4) if this process cannot mount the spec's disks."""
+    disks = spec.disks
+    if disks.file_system != "folder" and (reason := obstacle(disks.file_system, emulated=bool(disks.speed))):
+        do = "run as root with e2fsprogs or xfsprogs installed, or remove `disks` from the spec"
+        raise environment_error(f"cannot mount the disks of cluster {spec.name!r}", observed=reason, do=do)
+
+
+def _create_disks(broker: KafkaNode) -> None:
+    disks = broker.plan.spec.disks
+    if disks.file_system != "folder":
+        for directory in broker.log_dirs:
+            DiskImage(Path(directory)).create(disks.file_system, disks.size, disks.speed)
 
 
 def _with_supported_quorum(spec: ClusterSpec) -> ClusterSpec:

@@ -10,7 +10,7 @@ from signal import SIGCONT, SIGKILL, SIGSTOP, SIGTERM, Signals
 from harness.backends.host import Host, Output, Process, ProcessState, exports
 from harness.cluster import log4j
 from harness.cluster.jvm_options import JvmOptions
-from harness.cluster.server_properties import server_properties, to_text
+from harness.cluster.server_properties import log_dirs, server_properties, to_text
 from harness.common.errors import RackspanError
 from harness.common.wait import Pending, wait_for
 from harness.distribution.locate import Distribution
@@ -54,6 +54,7 @@ class KafkaNode:
         self.jvm = jvm
         self.marker = dict(marker)
         self.data_dir = f"{host.root}/data"
+        self.log_dirs = log_dirs(plan, node, self.data_dir)
         self.quorum_state_file = f"{self.data_dir}/{METADATA}/quorum-state"
         self.logs_dir = f"{host.root}/logs"
         self.properties_file = f"{host.root}/server.properties"

@@ -33,13 +33,19 @@ def server_properties(plan: Plan, node: Node, data_dir: str) -> dict[str, str]:
     return settings | _fixed(plan, node, data_dir)
 
 
+def log_dirs(plan: Plan, node: Node, data_dir: str) -> list[str]:
+    """The log directories of a node. The first one holds the metadata log."""
+    count = plan.spec.disks.count if node.role == "broker" else 1
+    return [data_dir, *(f"{data_dir}-{number}" for number in range(2, count + 1))]
+
+
 def _fixed(plan: Plan, node: Node, data_dir: str) -> dict[str, str]:
     fixed = {
         "process.roles": node.role,
         "node.id": str(node.id),
         "controller.listener.names": "CONTROLLER",
         "listener.security.protocol.map": "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT",
-        "log.dirs": data_dir,
+        "log.dirs": ",".join(log_dirs(plan, node, data_dir)),
     }
     if plan.spec.has_static_quorum:
         fixed["controller.quorum.voters"] = plan.voters

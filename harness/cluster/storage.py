@@ -54,3 +54,5 @@ def format_cluster(nodes: Sequence[KafkaNode], cluster_id: str, features: dict[s
                 node.host.send(seed, node.data_dir)
             meta = meta_properties(cluster_id, node.node.id, directories[node.node.id])
             node.host.write(f"{node.data_dir}/meta.properties", meta)
+            for further in node.log_dirs[1:]:
+                node.host.write(f"{further}/meta.properties", meta_properties(cluster_id, node.node.id, random_id()))

@@ -6,11 +6,11 @@ import shutil
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import AbstractContextManager, contextmanager, suppress
+from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from pathlib import Path
 
 from harness.backends.host import ProcessState
-from harness.cluster.disk_image import BYTES, DiskImage, FileSystem, images, obstacle
+from harness.cluster.disk_image import DiskImage, FileSystem, images, obstacle
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.members import Targets
 from harness.cluster.node import names_of
@@ -18,6 +18,7 @@ from harness.common.errors import environment_error, usage_error
 from harness.common.wait import Pending, wait_for
 from harness.faults.base import Events, fault
 from harness.faults.process import heal, reported
+from harness.spec.disks import BYTES, Speed
 
 __all__ = [
     "disk_failed",
@@ -44,8 +45,18 @@ def require_mountable(what: str, backend: str, file_system: FileSystem) -> None:
         raise environment_error(what, observed=reason, do=do)
 
 
-def mount_disks(cluster: KafkaCluster, targets: Targets, file_system: FileSystem = "ext4", size: int = BYTES) -> None:
-    """Moves the data of nodes to file systems of their own, and restarts those that ran. Raises RackspanError."""
+def mount_disks(
+    cluster: KafkaCluster,
+    targets: Targets,
+    file_system: FileSystem = "ext4",
+    size: int = BYTES,
+    *,
+    speed: Speed | None = None,
+) -> None:
+    """Moves each log directory of nodes to a file system of its own, and restarts those that ran.
+
+    With `speed`, the file systems are on emulated devices. Raises RackspanError.
+    """
     chosen, backend = cluster.select(targets), cluster.state.spec.backend
     what = f"cannot mount a disk for {names_of(chosen)}"
     require_mountable(what, backend, file_system)
@@ -55,7 +66,8 @@ def mount_disks(cluster: KafkaCluster, targets: Targets, file_system: FileSystem
     cluster.stop(running)
     try:
         for node in chosen:
-            DiskImage(Path(node.data_dir)).create(file_system, size)
+            for directory in node.log_dirs:
+                DiskImage(Path(directory)).create(file_system, size, speed)
     finally:
         heal(cluster, running)
 
@@ -70,6 +82,23 @@ def disks_of(cluster: KafkaCluster, targets: Targets) -> list[DiskImage]:
             do=f"run `rackspan fault mount-disk {plain}` as root first",
         )
     return [image for own in found.values() for image in own]
+
+
+def flushes_hung(
+    cluster: KafkaCluster, targets: Targets, *, events: Events | None = None, name: str = "flushes_hung"
+) -> AbstractContextManager[list[str]]:
+    """Stops the nodes' emulated devices, while their page caches still take writes. Healed: the devices continue."""
+    return _held(cluster, targets, DiskImage.stall, events, name)
+
+
+@contextmanager
+def at_speed(cluster: KafkaCluster, targets: Targets, speed: Speed) -> Iterator[None]:
+    """Gives the nodes' emulated devices another speed during the block. Raises RackspanError."""
+    with ExitStack() as stack:
+        for disk in disks_of(cluster, targets):
+            stack.callback(disk.set_speed, disk.speed)
+            disk.set_speed(speed)
+        yield
 
 
 def disk_hung(

@@ -78,7 +78,7 @@ def brokers_among(cluster: KafkaCluster, targets: Targets) -> list[KafkaNode]:
 
 
 def replace_disk(node: KafkaNode) -> str:
-    """Replaces the data directory of a stopped node with an empty, formatted one, and returns its directory id.
+    """Replaces the log directories of a stopped node with empty, formatted ones, and returns the id of the first.
 
     Raises RackspanError if the node runs or is a controller of a static quorum.
     """
@@ -87,23 +87,27 @@ def replace_disk(node: KafkaNode) -> str:
     what, state = f"cannot replace the disk of {node.name}", node.look()[1]
     if state is not ProcessState.GONE:
         raise RackspanError(what, observed=f"it is {state.value}", do="stop or kill it first")
-    image = DiskImage(Path(node.data_dir))
-    if image.fault:
-        image.unmount()
-        image.mount()
+    disks = [DiskImage(Path(directory)) for directory in node.log_dirs]
+    for image in disks:
+        if image.fault:
+            image.unmount()
+            image.mount()
     meta = f"{node.data_dir}/meta.properties"
     old = dict(line.split("=", 1) for line in node.host.read(meta).splitlines() if "=" in line)
     if "cluster.id" not in old:
         raise RackspanError(what, observed=f"{meta} has no cluster.id", do="format it with kafka-storage.sh format")
     # The directory itself stays, because it may be a mount point.
-    emptied = node.host.shell(f"find {shlex.quote(node.data_dir)}/ -mindepth 1 -delete")
+    emptied = node.host.shell(
+        shlex.join(["find", *(f"{each}/" for each in node.log_dirs), "-mindepth", "1", "-delete"])
+    )
     if emptied.code != 0:
         raise RackspanError(what, observed=emptied.err.strip()[-300:], do=f"check the permissions of {node.data_dir}")
-    if image.file.exists():
+    if disks[0].file.exists():
         return _format(node, old["cluster.id"])
-    directory = random_id()
-    node.host.write(meta, meta_properties(old["cluster.id"], node.node.id, directory))
-    return directory
+    ids = {directory: random_id() for directory in node.log_dirs}
+    for directory, new in ids.items():
+        node.host.write(f"{directory}/meta.properties", meta_properties(old["cluster.id"], node.node.id, new))
+    return ids[node.data_dir]
 
 
 def _format(node: KafkaNode, cluster_id: str) -> str:
@@ -115,7 +119,7 @@ def _format(node: KafkaNode, cluster_id: str) -> str:
     if done.code != 0:
         observed = (done.err or done.out).strip()[-300:]
         raise RackspanError(f"cannot format {node.name}", observed=observed, do=f"check {node.properties_file}")
-    node.host.run(["sync", "--file-system", node.data_dir])  # the tool does not flush bootstrap.checkpoint
+    node.host.run(["sync", "--file-system", *node.log_dirs])  # the tool does not flush bootstrap.checkpoint
     return node.host.read(f"{node.data_dir}/meta.properties").partition("directory.id=")[2].split()[0]
 
 

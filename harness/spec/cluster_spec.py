@@ -16,6 +16,7 @@ from harness.common.validation import read_yaml, validated
 from harness.input_files.errors import InvalidValue, quoted, unknown
 from harness.input_files.models import Strict
 from harness.input_files.values import as_text, size
+from harness.spec.disks import Disks
 from harness.spec.inventory import Machine, assign
 from harness.spec.kafka_settings import RACKSPAN_ONLY, BrokerSettings, is_stored, reject_on_stock
 from harness.spec.links import Link, resolve
@@ -203,6 +204,7 @@ class ClusterSpec(Strict):
         description="feature levels given when storage is formatted; kraft.version 0 gives a static controller quorum",
     )
     heap: Heap = Heap()
+    disks: Disks = Disks()
     nodes: dict[str, NodeOverride] = Field(default_factory=dict, description="overrides by node name")
 
     @field_validator("links", mode="before")
@@ -249,6 +251,12 @@ class ClusterSpec(Strict):
             raise InvalidValue(["links"], f"the backend {self.backend} cannot delay packets; use `backend: netns`")
         if self.backend == "docker" and len(self.racks) > DOCKER_RACKS:
             raise InvalidValue(["racks"], f"the backend docker supports {DOCKER_RACKS} racks, not {len(self.racks)}")
+        return self
+
+    @model_validator(mode="after")
+    def _disks_fit_backend(self) -> ClusterSpec:
+        if self.disks.file_system != "folder" and self.backend not in ("local", "netns"):
+            raise InvalidValue(["disks"], f"the backend {self.backend} cannot mount disks; use local or netns")
         return self
 
     @model_validator(mode="after")

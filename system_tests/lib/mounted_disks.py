@@ -8,13 +8,14 @@ from pathlib import Path
 
 from ducktape.mark import ignore
 
-from harness.cluster.disk_image import BYTES, DiskImage, FileSystem, obstacle
+from harness.cluster.disk_image import DiskImage, FileSystem, obstacle
 from harness.cluster.node import KafkaNode
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.file_system import mount_disks
 from harness.recording.log_errors import Allowed
 from harness.recording.metrics import scrape
+from harness.spec.disks import BYTES, Speed
 from system_tests.lib.kafka_racks import ask
 from system_tests.lib.networks import Test
 from system_tests.lib.outages import SECONDS
@@ -25,17 +26,17 @@ DISK_FAILED = Allowed(
 )
 
 
-def needs_disks(file_system: FileSystem) -> Callable[[Test], Test]:
+def needs_disks(file_system: FileSystem, *, emulated: bool = False) -> Callable[[Test], Test]:
     """Skips a test where images of this file system cannot be mounted."""
-    return lambda test: ignore(test) if obstacle(file_system) else test
+    return lambda test: ignore(test) if obstacle(file_system, emulated=emulated) else test
 
 
-def mount_brokers(kafka: KafkaRacks, size: int = BYTES) -> None:
+def mount_brokers(kafka: KafkaRacks, size: int = BYTES, speed: Speed | None = None) -> None:
     """Restarts the brokers on ext4 and, where it is installed, XFS in turn."""
     kinds: tuple[FileSystem, ...] = ("ext4",) if obstacle("xfs") else ("ext4", "xfs")
     kafka.kafka.stop("brokers")
     for broker, kind in zip(kafka.plan.brokers, cycle(kinds)):
-        mount_disks(kafka.kafka, broker.name, kind, size)
+        mount_disks(kafka.kafka, broker.name, kind, size, speed=speed)
     kafka.kafka.start("brokers")
 
 
