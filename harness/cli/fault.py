@@ -19,7 +19,7 @@ from harness.faults.healing import active, apart, heal_all
 from harness.faults.network import cut_by_host
 from harness.faults.new_disk import replace_disk, replaceable, wait_voters_missed
 from harness.faults.partitions import moved_leaders, moved_replicas
-from harness.faults.power import lose_unflushed
+from harness.faults.power import lose_unflushed, switch_off
 from harness.faults.rolling import rolling_restart
 from harness.faults.settings import changed_setting
 from harness.recording.log_files import Tail
@@ -164,12 +164,16 @@ def power_cut(
         ),
     ] = "none",
     cluster: ClusterOption = None,
+    flushed_too: Annotated[
+        bool,
+        typer.Option("--flushed-too", help="On plain folders, simulate a disk that ignores the flushes of level 4."),
+    ] = False,
 ) -> None:
     """Kill nodes and discard their unflushed records. Restart them with `rackspan start`."""
     here = chosen(cluster)
     nodes = here.select(targets)
-    here.kill([n.name for n in nodes])
-    lost = {n.name: lose_unflushed(n, tail) for n in nodes}
+    switch_off(here, nodes)
+    lost = {n.name: lose_unflushed(n, tail, flushed_too=flushed_too) for n in nodes}
     rows = [(name, f"{c.topic}-{c.partition}", c.flushed, c.end) for name, loss in lost.items() for c in loss.cuts]
     out.print(table(("NODE", "PARTITION", "FLUSHED OFFSET", "LOG END OFFSET"), rows))
 

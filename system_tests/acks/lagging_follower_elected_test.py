@@ -124,7 +124,7 @@ class LaggingFollowerElected(RackTest):
         """The leader ends in the way of the trial. It is back behind the block."""
         name = kafka.broker(trial.leader).name
         if trial.kind == "power cut":
-            with power_cut(kafka.kafka, name, tail="torn", events=self.run):
+            with power_cut(kafka.kafka, name, tail="torn", events=self.run, flushed_too=True):
                 yield
         elif trial.kind == "shutdown":
             # The process ends only when no broker lags behind with metadata: behind the pause of the other one.

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from ducktape.mark import matrix
@@ -123,7 +124,9 @@ class DrawnPredictions(RackTest):
                 self.served(play, f"behind-{play.drawn.seed}-{topic.name}", topic)  # the absent replica falls behind
             (scenario,) = ask(kafka, "what-if", "--lose", loss.what, "--unclean")[1]["scenarios"]
             tolerated = data_racks(kafka)
-            fault = disk_replaced if drawn.disks == "replaced" else power_cut
+            fault: Callable[..., AbstractContextManager[list[str]]] = (
+                disk_replaced if drawn.disks == "replaced" else partial(power_cut, flushed_too=True)
+            )
             with fault(kafka.kafka, [kafka.broker(b).name for b in sorted(loss.brokers)], events=self.run):
                 wait_for("the brokers to be fenced", lambda: are_fenced(kafka, loss.brokers), SECONDS)
                 for predicted in scenario["partitions"]:

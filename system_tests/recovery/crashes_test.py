@@ -72,8 +72,8 @@ class Crashes(RackTest):
             writers.finish()
 
     def test_a_broker_that_lost_records_returns_first(self) -> None:
-        """The last leader loses its unflushed data and runs alone. A second crash does not make its disk look intact,
-        and a restart of the controller does not end the wait.
+        """The last leader's disk ignores flushes, loses power and runs alone. A second crash does not make it look
+        intact, and a restart of the controller does not end the wait.
         """
         with self.racks(self.spec(RACKS, settings=acks.CALM), outages.ALLOWED, shared=False) as kafka:
             writers = Writers(self, kafka)
@@ -83,7 +83,7 @@ class Crashes(RackTest):
             writers.wait_writable()
             outages.crash(kafka, "a2", "b1")
             outages.crash(kafka, "a1")
-            assert lose_unflushed(kafka.node("a1"), "torn").cuts, "the power cut removed no records"
+            assert lose_unflushed(kafka.node("a1"), "torn", flushed_too=True).cuts, "no record was removed"
             kafka.kafka.start("a1")
             outages.expect_no_leader(kafka, "quorum", "all", "two-sites")
             outages.crash(kafka, "a1", "ctrl-1")

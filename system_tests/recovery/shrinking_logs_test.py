@@ -10,7 +10,7 @@ from confluent_kafka.admin import AdminClient
 
 from harness.cluster.node import KafkaNode
 from harness.common.wait import wait_for
-from harness.faults.power import SEGMENT_LIST
+from harness.faults.power import JOURNAL, SEGMENT_LIST
 from system_tests.lib import acks, expect, outages
 from system_tests.lib.base import RackTest
 from system_tests.lib.electable_set import is_led
@@ -38,7 +38,7 @@ class ShrinkingLogs(RackTest):
                 writers.wait_writable()
                 outages.crash(kafka, "b1")
                 outages.crash(kafka, "a1")
-                assert succeeds(node, damage)
+                assert succeeds(node, f"{damage} && rm -f {JOURNAL}")  # A replay could repair the damage.
                 kafka.kafka.start("a1")
                 outages.expect_no_leader(kafka, "rolling")
                 kafka.kafka.start("b1")

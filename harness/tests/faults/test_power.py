@@ -13,12 +13,14 @@ from harness.admin.topics import Topics
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.node import METADATA
 from harness.common.errors import RackspanError
-from harness.faults.power import DISK_STATE, lose_unflushed, power_cut
+from harness.common.wait import wait_for
+from harness.faults.power import DISK_STATE, TOKEN, lose_unflushed, power_cut
 from harness.recording import payload
 from harness.recording.log_files import Cut, Loss, batches, loss, recovery_points
 from harness.recording.segments import stored
 from harness.run_folder.run_folder import RunFolder, read_events
 from harness.tests.conftest import small
+from harness.tests.support.limits import STUCK
 
 
 def batch(first: int, records: int) -> bytes:
@@ -120,6 +122,12 @@ def test_a_broker_restarts_with_the_records_that_it_had_flushed(home: Path, tmp_
             assert offsets(cluster) == list(range(20))
         produce(cluster, 20, 25)
         assert offsets(cluster) == list(range(25))
+        Topics(cluster.bootstrap).set("t", "flush.before.ack", "true")
+        for flushed_too, kept in ((False, 25), (True, 20)):
+            wait_for("the topic to be flushed", lambda: list(Path(node.data_dir, "t-0").glob(TOKEN)), STUCK)
+            with power_cut(cluster, "a1", flushed_too=flushed_too):
+                pass
+            assert offsets(cluster) == list(range(kept))
     lost = [e["data"] for e in read_events(run.path) if e["name"] == "power_cut lost"]
     assert [[c for c in d["logs"] if c["topic"] == "t"] for d in lost] == [
         [{"topic": "t", "partition": 0, "flushed": 20, "end": 30}]

@@ -7,6 +7,7 @@ from functools import partial
 
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
+from harness.faults.power import TOKEN
 from system_tests.lib import outages, values
 from system_tests.lib.base import RackTest
 from system_tests.lib.electable_set import is_led
@@ -43,8 +44,10 @@ class DeletedRecords(RackTest):
                     wait_for(f"broker 3 to lead {topic}", partial(is_led, kafka, topic, 3), SECONDS)
                 assert set(values.read(kafka, "unclean")) <= set(logs["unclean"]), "deleted records are back"
                 logs["reused"] = values.write(kafka, "reused", "new", 5, acks="1")
-                for name in ("a1", "b1"):
-                    values.in_data_dir(kafka.node(name), "truncate --size=-10 longest-0/*.log")
+                for name in ("a1", "b1"):  # Without its token, a log is not repaired from the journal.
+                    values.in_data_dir(
+                        kafka.node(name), f"truncate --size=-10 longest-0/*.log && rm -f longest-0/{TOKEN}"
+                    )
                 kafka.kafka.start(["a1", "b1"])
                 kafka.kafka.wait_in_sync(SECONDS)
                 assert is_led(kafka, "longest", 3) is True, "the longest log was not elected"
