@@ -92,7 +92,7 @@ def soak(
     level: Annotated[
         int | None,
         typer.Option(
-            metavar="1|2|3",
+            metavar="1|2|3|4",
             help="Feature level of rackspan.version.",
             show_default="the distribution's default",
         ),
@@ -132,6 +132,9 @@ def soak(
             show_default="plain folders",
         ),
     ] = "",
+    directories: Annotated[
+        int, typer.Option(min=1, max=8, metavar="COUNT", help="Log directories of each broker.")
+    ] = 1,
     saturate: Annotated[
         float,
         typer.Option(metavar="SHARE", help="Share of cycles with bulk load, retention and compaction."),
@@ -181,7 +184,7 @@ def soak(
     from harness.soak.results import SIGNATURES
     from harness.soak.run import run_soak
     from harness.soak.saturation import Saturation
-    from harness.soak.schedule import RELAY_ON, kinds_of, left_out
+    from harness.soak.schedule import RELAY_ON, for_several_directories, kinds_of, left_out
 
     place = to or output_root() / "build" / "soak"
     if against is not None:
@@ -199,8 +202,8 @@ def soak(
     if racks is None:
         racks = RELAY_RACKS if relay else RACKS
     data = {"name": "soak", "distribution": distribution, "racks": racks, "controllers": controllers}
-    if level not in (None, 1, 2, 3):
-        raise usage_error(f"invalid level {level}", observed=f"--level {level}", do="choose 1, 2 or 3")
+    if level not in (None, 1, 2, 3, 4):
+        raise usage_error(f"invalid level {level}", observed=f"--level {level}", do="choose 1, 2, 3 or 4")
     if against is not None:
         numbers = differential.parse_draws("1-30" if draws is None else draws)
         differential.run_differential(
@@ -210,11 +213,19 @@ def soak(
     data |= at_level(level) if level else {}
     link = {key: value for key, value in (("rtt", rtt), ("loss", loss)) if value is not None}
     data |= {"links": {"default": link}} if link else {}
-    spec = parse({**data, "backend": backend, "heap": HEAP, "metrics": False})
+    spec = parse({**data, "backend": backend, "heap": HEAP, "metrics": False, "disks": {"count": directories}})
     _check_saturation(saturate, bandwidth, spec.backend)
     file_systems = _file_systems(disks, spec.backend)
-    can = {*BACKENDS[spec.backend].capabilities, *abilities(spec, file_systems), *([RELAY_ON] if relay else [])}
-    kinds = kinds_of(faults, can)
+    flush_level = formatted_level(spec.features, find(spec.distribution).patches) if file_systems else 0
+    can = {
+        *BACKENDS[spec.backend].capabilities,
+        *abilities(spec, file_systems, flush_level),
+        *([RELAY_ON] if relay else []),
+    }
+    kinds, omitted = kinds_of(faults, can), left_out(can)
+    if directories > 1:
+        kinds, more = for_several_directories(kinds, named=bool(faults))
+        omitted += more
     build = find(spec.distribution)
     if min_racks is None:
         min_racks = 2 if build.kind == "rackspan" else 0
@@ -228,7 +239,7 @@ def soak(
     if backend == "netns":
         acquire_network_rights()
     err.print(f"seed {seed}", markup=False)
-    for line in () if faults else left_out(can):
+    for line in () if faults else omitted:
         err.print(line, markup=False)
     done = run_soak(
         report.runs_folder(),

@@ -22,6 +22,7 @@ from harness.recording.metadata_timeline import read_timeline
 from harness.recording.observer import Observer
 from harness.run_folder.run_folder import RunFolder
 from harness.soak.compared_replicas import file_and_compare
+from harness.soak.disk_copies import LEADER_ONLY, Kept, note_disk_checks
 from harness.soak.equal_logs import Cleanup
 from harness.soak.leaders import NeedsOperator
 from harness.soak.place import FaultPlace
@@ -76,6 +77,7 @@ def run_cycle(
         if saturation:
             create_cleaned(cluster, run, name, assignment, settings)
         cluster.wait_in_sync()
+        kept: list[Kept] = []
         with load_clients(run, resident) as load, Observer(run, name, len(assignment), lambda: _bootstrap(cluster)):
             with ExitStack() as more:
                 with progress.step("saturating load" if saturation else "load"):
@@ -88,7 +90,7 @@ def run_cycle(
                         )
                     moves_on(producers[0], 0, enough)
                 try:
-                    story(FaultPlace(cluster, run, name, min_replicas, bulk))
+                    story(FaultPlace(cluster, run, name, min_replicas, bulk, min_racks, kept))
                 except NeedsOperator:
                     read_timeline(cluster, run, names)
                     raise
@@ -104,6 +106,7 @@ def run_cycle(
                 load.read_back(name, cluster, "read_committed")
                 if saturation:
                     load.read_back(cleaned_topics(name)[1], cluster, "read_committed")
+        note_disk_checks(run, name, kept)
         with progress.step("metadata log read"):
             read_timeline(cluster, run, names)
     return run.path
@@ -137,7 +140,7 @@ def _start(load: LoadClients, cluster: KafkaCluster, topic: str, rate: float, va
     else:
         requested = [produce for produce in requested if not produce.transaction_records]
     if variant == "acks=1":
-        requested.append(replace(requested[0], producer="leader-only", acks="1", idempotence=False))
+        requested.append(replace(requested[0], producer=LEADER_ONLY, acks="1", idempotence=False))
     started = [load.start(produce, cluster) for produce in requested]
     for process in started:
         process.resume()

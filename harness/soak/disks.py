@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from itertools import cycle
 
 from harness.backends.host import ProcessState
-from harness.cluster.disk_image import FileSystem, images
+from harness.cluster.disk_image import FileSystem, images, obstacle
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.node import KafkaNode
 from harness.cluster.readiness import NodeFailed
@@ -16,22 +16,25 @@ from harness.common.wait import pause
 from harness.faults.base import fault as recorded
 from harness.faults.file_system import disk_hung, disk_low, mount_disks
 from harness.faults.new_disk import replace_disk, wait_voters_missed
-from harness.faults.power import lose_unflushed, power_cut
+from harness.faults.power import lose_unflushed, power_cut, switch_off
 from harness.faults.process import heal, nodes_down
 from harness.soak.place import FaultPlace
-from harness.soak.schedule import MOUNTED, QUORUM, RACK_WITH_CONTROLLER, ScheduledFault
+from harness.soak.schedule import FLUSHING, MOUNTED, QUORUM, RACK_WITH_CONTROLLER, ScheduledFault
 from harness.spec.cluster_spec import ClusterSpec
+from harness.spec.disks import Speed
 from harness.spec.links import milliseconds
 from harness.spec.topology import plan
 
 _BYTES = 2 * 1024**3
+_WITH_CACHE = Speed(flush_latency=0.2)
 _NOT_RESTORED = (".rackspan_disk_state", ".kafka_cleanshutdown")
 
 
-def abilities(spec: ClusterSpec, file_systems: Sequence[FileSystem]) -> set[str]:
+def abilities(spec: ClusterSpec, file_systems: Sequence[FileSystem], level: int = 0) -> set[str]:
     """The requirements of disk faults that this cluster meets."""
     quorum = spec.controllers >= 3 and not spec.has_static_quorum
     met = {MOUNTED: bool(file_systems), QUORUM: quorum, RACK_WITH_CONTROLLER: quorum and bool(complete_racks(spec))}
+    met[FLUSHING] = bool(file_systems) and level >= 4 and not obstacle(file_systems[0], emulated=True)
     return {name for name, holds in met.items() if holds}
 
 
@@ -41,11 +44,15 @@ def complete_racks(spec: ClusterSpec) -> list[str]:
     return [rack for rack, brokers in spec.racks.items() if brokers and 0 < 2 * held.count(rack) < len(held)]
 
 
-def mount_all(cluster: KafkaCluster, file_systems: Sequence[FileSystem]) -> None:
-    """Restarts all nodes on file systems of their own, of these types in turn. Raises RackspanError."""
+def mount_all(cluster: KafkaCluster, file_systems: Sequence[FileSystem], *, emulated: bool = False) -> None:
+    """Restarts all nodes on file systems of their own, of these types in turn. Raises RackspanError.
+
+    `emulated` puts those of the brokers on emulated devices.
+    """
     cluster.stop("all")
     for node, file_system in zip(cluster.plan.nodes, cycle(file_systems)):
-        mount_disks(cluster, node.name, file_system, size=_BYTES)
+        speed = _WITH_CACHE if emulated and node.role == "broker" else None
+        mount_disks(cluster, node.name, file_system, size=_BYTES, speed=speed)
     cluster.start("all")
 
 
@@ -62,7 +69,7 @@ def cut_power_twice(place: FaultPlace, fault: ScheduledFault, target: str) -> No
             node.start()
         pause(milliseconds(fault.much) / 1000)
         _require_running(nodes)
-        place.cluster.kill(names)
+        switch_off(place.cluster, nodes)
         place.run.event("fault", "power cut again", "point", {"nodes": names})
         for node in nodes:
             lose_unflushed(node)

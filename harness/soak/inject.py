@@ -12,7 +12,7 @@ from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
 from harness.cluster.described_degrade import DEGRADE
 from harness.common.wait import Pending, pause, wait_for
 from harness.faults.disk import disk_full
-from harness.faults.file_system import disk_failed, disk_filled, disk_hung, disk_slowed
+from harness.faults.file_system import disk_failed, disk_filled, disk_hung, disk_slowed, flushes_hung
 from harness.faults.network import cut, delay, disconnected, isolated, slowed, staggered_cut
 from harness.faults.new_disk import disk_replaced
 from harness.faults.partitions import leaders_moved, replica_removed, replicas_moved
@@ -20,6 +20,7 @@ from harness.faults.power import power_cut
 from harness.faults.process import nodes_down
 from harness.faults.rolling import rolling_restart
 from harness.faults.settings import changed
+from harness.soak.blackout import blackout
 from harness.soak.deletions import delete_behind_rack
 from harness.soak.disks import cut_power_twice, is_mounted, known_start_failure_repaired, lose_rack, restore, run_low
 from harness.soak.leaders import wait_for_leaders
@@ -54,6 +55,8 @@ def act(place: FaultPlace, fault: ScheduledFault) -> None:
 
 def _inject(place: FaultPlace, fault: ScheduledFault) -> None:
     match fault.what:
+        case "blackout":
+            blackout(place, fault)
         case "power_cut_twice":
             cut_power_twice(place, fault, _target(place, fault))
         case "disk_low":
@@ -106,6 +109,8 @@ def _made(place: FaultPlace, fault: ScheduledFault) -> AbstractContextManager[An
             return disk_replaced(cluster, _target(place, fault), events=run, name=name, controllers=True)
         case "disk_hang":
             return disk_hung(cluster, _target(place, fault), events=run, name=name)
+        case "flush_hang":
+            return flushes_hung(cluster, _target(place, fault), events=run, name=name)
         case "disk_slow":
             return disk_slowed(cluster, _target(place, fault), events=run, name=name)
         case "disk_error":
@@ -157,7 +162,10 @@ def _target(place: FaultPlace, fault: ScheduledFault) -> str:
 
 def _cut(place: FaultPlace, fault: ScheduledFault) -> AbstractContextManager[list[str]]:
     name = f"rack_power_cut {fault.target}" if fault.whom == "rack" else f"power_cut {fault.whom}"
-    return power_cut(place.cluster, _target(place, fault), tail=fault.tail, events=place.run, name=name)
+    # One rack may lose data, so a simulated cut takes as much as it can.
+    return power_cut(
+        place.cluster, _target(place, fault), tail=fault.tail, events=place.run, name=name, flushed_too=True
+    )
 
 
 def _cut_behind_pause(place: FaultPlace, fault: ScheduledFault) -> None:

@@ -9,7 +9,7 @@ from harness.common.wait import pause, wait_for
 from harness.faults.process import nodes_down
 from harness.faults.settings import changed
 from harness.faults.snapshot import roll_back, take_snapshot
-from harness.recording.segment_files import segment_names
+from harness.recording.segment_files import log_folder, segment_names
 from harness.soak.place import FaultPlace
 from harness.soak.schedule import ScheduledFault
 
@@ -29,7 +29,7 @@ def damage_segment(place: FaultPlace, fault: ScheduledFault) -> None:
     with changed(cluster, place.topic, "segment.ms", 500, events=place.run):
         wait_for(f"{_SEGMENTS} segments of {log}", lambda: len(segment_names(node, log)) >= _SEGMENTS, 60)
     with nodes_down(cluster, node.name, how="stop", events=place.run, name=fault.kind):
-        folder = f"{node.data_dir}/{log}"
+        folder = log_folder(node, log)
         sizes = node.host.run(["find", folder, "-maxdepth", "1", "-name", "*.log", "-size", "+0", "-printf", "%p %s\n"])
         segments = sorted(line.rsplit(" ", 1) for line in sizes.splitlines())
         path, size = segments[{"oldest": 0, "middle": len(segments) // 2, "newest": -1}[fault.much]]

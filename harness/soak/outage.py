@@ -71,5 +71,5 @@ def _lose_data(place: FaultPlace, fault: ScheduledFault) -> None:
         if fault.loses == "disk":
             replace_disk(node)
         else:
-            lose_unflushed(node, fault.tail)
+            lose_unflushed(node, fault.tail, flushed_too=True)
     place.run.event("fault", "data lost", "point", {"nodes": names, "loses": fault.loses})

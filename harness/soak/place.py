@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.run_folder.run_folder import RunFolder
+from harness.soak.disk_copies import Kept
 from harness.soak.pace import Pace
 
 
@@ -18,6 +19,8 @@ class FaultPlace:
     topic: str
     min_replicas: int
     bulk: Pace | None = None  # only in a saturated cycle
+    min_racks: int = 0
+    kept: list[Kept] = field(default_factory=list)  # after each power cut of all racks
 
     def wait_in_sync(self) -> None:
         """Lets all replicas catch up. Raises WaitTimeout."""

@@ -46,7 +46,7 @@ def run_control(
         with contextlib.ExitStack() as cut:
             with paused_out(place, "b"):
                 pause(alone)
-                cut.enter_context(rack_power_cut(place.cluster, "a", tail=tail, events=place.run))
+                cut.enter_context(rack_power_cut(place.cluster, "a", tail=tail, events=place.run, flushed_too=True))
             pause(3)
 
     a, b = ([n.id for n in cluster.plan.brokers if n.rack == rack] for rack in "ab")

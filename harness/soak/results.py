@@ -60,6 +60,14 @@ class Cycle:
             self.verdict["verdict"] = "anomalies"
             self.verdict["counts"] = self.verdict["counts"] | {"divergent-bytes": len(compared["different"])}
 
+    def add_disk_checks(self, checks: list[dict[str, Any]]) -> None:
+        """Adds what the racks had on their own disks after each power cut of all racks."""
+        if checks:
+            self.verdict["disk_checks"] = checks
+        if few := sum(check["few"] for check in checks):
+            self.verdict["verdict"] = "anomalies"
+            self.verdict["counts"] = self.verdict["counts"] | {"unflushed-ack": few}
+
     def plain(self) -> dict[str, Any]:
         """Plain data for JSON."""
         return {"cycle": self.number, "run": self.run, "faults": [f.plain() for f in self.faults], **self.verdict}
@@ -151,7 +159,7 @@ class Soak:
         lost = lost_to_elections([c.verdict for c in self.cycles])
         tables = (self.by_kind(), self.table(), self.tried())
         sentences = (self.variants(), self.cleanup(), self.compared_bytes(), self.internal_logs(), self.relay())
-        return "\n\n".join(filter(None, (self.options(), *tables, *sentences, never, lost)))
+        return "\n\n".join(filter(None, (self.options(), *tables, *sentences, self.disk_checks(), never, lost)))
 
     def variants(self) -> str:
         """The sentence on the cycles with a variant of the load; empty where there were none."""
@@ -165,6 +173,13 @@ class Soak:
         different = ", ".join(f"{log} at offset {at}" for one in compared for log, at in one["different"].items())
         counts = f"partitions compared byte for byte: {partitions}, with {size} bytes in all replicas"
         return f"{counts}; with different replicas: {different or 'none'}" if compared else ""
+
+    def disk_checks(self) -> str:
+        """The sentence on power cuts of all racks; empty where there were none."""
+        checks = [check for c in self.cycles for check in c.verdict.get("disk_checks", ())]
+        checked, few = (sum(check[name] for check in checks) for name in ("checked", "few"))
+        counts = f"acknowledged records looked up in each rack: {checked}; on the disks of too few racks: {few}"
+        return f"power cuts of all racks: {len(checks)}; {counts}" if checks else ""
 
     def relay(self) -> str:
         """The sentence on the use of the relay; empty where it was off."""
@@ -239,6 +254,9 @@ def lost_to_elections(verdicts: Sequence[dict[str, Any]]) -> str:
 def words(fault: ScheduledFault) -> str:
     """A fault in words."""
     tail = "" if fault.tail == "none" else f" ({fault.tail} tail)"
+    if fault.what == "blackout":
+        disks = ", and all but one of the required racks lose their disks" if fault.loses else ""
+        return f"power cut of all racks, checked in the order {fault.order}{disks}"
     if fault.order:
         return _outage_words(fault) + tail
     if fault.what == "cut_behind_pause":

@@ -22,6 +22,7 @@ from harness.load.resident import ResidentClient
 from harness.soak.checker_process import CheckerProcess, checker_version
 from harness.soak.compared_replicas import comparisons_in
 from harness.soak.cycle import run_cycle
+from harness.soak.disk_copies import disk_checks_in
 from harness.soak.disks import complete_racks, is_mounted, mount_all
 from harness.soak.inject import act
 from harness.soak.internal_logs import compare_internal_logs
@@ -31,7 +32,7 @@ from harness.soak.place import FaultPlace
 from harness.soak.relay import ENABLE, RelayCounters, for_relay
 from harness.soak.results import Cycle, Soak, words
 from harness.soak.saturation import BROKER_SETTINGS, Saturation, cleaned_topics
-from harness.soak.schedule import EVERYWHERE, TOMBSTONES, Kind, ScheduledFault, schedule, without_degrades
+from harness.soak.schedule import EMULATED, EVERYWHERE, TOMBSTONES, Kind, ScheduledFault, schedule, without_degrades
 from harness.soak.tombstones import CLEANER_SETTINGS
 from harness.soak.variants import WORDS, Variant, variant_of
 from harness.spec.cluster_spec import ClusterSpec
@@ -73,6 +74,7 @@ def run_soak(
     options: dict[str, Any] = {"seed": seed, "min_racks": min_racks, "rate": rate, "faults_per_cycle": faults_per_cycle}
     saturation = saturation or Saturation()
     strain = {"disks": ",".join(file_systems), "saturate": saturation.share, "bandwidth": saturation.bandwidth}
+    strain["directories"] = spec.disks.count if spec.disks.count > 1 else 0
     options |= {name: value for name, value in strain.items() if value} | ({"relay": "on"} if relay else {})
     spec = for_relay(spec) if relay else spec
     soak = carried_on(out, options | {"kinds": [f"{what}:{whom}" for what, whom in kinds]} | _tested(spec), first)
@@ -85,7 +87,7 @@ def run_soak(
         _logs_kept_on_failure(cluster, soak, out),
     ):
         if file_systems:
-            mount_all(cluster, file_systems)
+            mount_all(cluster, file_systems, emulated=any(what in EMULATED for what, _ in kinds))
         if protected:  # for the transaction log, which has to survive the same faults
             cluster.backend.enter()
             set_default(cluster.alive_brokers(), MIN_RACKS, str(min_racks))
@@ -210,6 +212,7 @@ def _evaluated(soak: Soak, out: Path, cycle: _Waiting, progress: Progress) -> No
     variant = {"variant": cycle.variant} if cycle.variant else {}
     done = Cycle(cycle.number, cycle.run.name, cycle.faults, cycle.verdict.result() | relayed | variant)
     done.add_compared_bytes(comparisons_in(cycle.run))
+    done.add_disk_checks(disk_checks_in(cycle.run))
     _add(soak, out, done, progress)
 
 

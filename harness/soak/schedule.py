@@ -57,6 +57,8 @@ What = Literal[
     "pause_with_acks_1",
     "switch_relay",
     "isolate",
+    "blackout",
+    "flush_hang",
     "kill_ahead",  # never drawn; only a script has it
 ]
 Whom = Literal["node", "rack", "pair", "leader", "controller", "all", "outage", "recovery", "relay"]
@@ -144,10 +146,16 @@ _DISKS: dict[Kind, int] = {
     ("lose_controller", "controller"): 3,
     ("lose_rack", "rack"): 3,
     ("lose_rack", "all"): 2,
+    ("blackout", "all"): 5,
+    ("blackout", "rack"): 5,
+    ("flush_hang", "leader"): 3,
+    ("flush_hang", "node"): 2,
+    ("flush_hang", "all"): 2,
 }
 DISKS: tuple[Kind, ...] = tuple(_DISKS)
 # The requirements of these faults, in the words that tell a user how to meet them.
 MOUNTED = "--disks ext4,xfs as root"
+FLUSHING = "--disks ext4,xfs at level 4, on a machine with /dev/fuse"
 QUORUM = "--controllers 3"
 RACK_WITH_CONTROLLER = "--controllers 3 with one of them in a rack of brokers"
 _DISK_NEEDS: dict[What, str] = {
@@ -157,9 +165,13 @@ _DISK_NEEDS: dict[What, str] = {
     "restore": MOUNTED,
     "disk_error": MOUNTED,
     "power_cut_twice": MOUNTED,
+    "blackout": FLUSHING,
+    "flush_hang": FLUSHING,
     "lose_controller": QUORUM,
     "lose_rack": RACK_WITH_CONTROLLER,
 }
+EMULATED: tuple[What, ...] = tuple(what for what, need in _DISK_NEEDS.items() if need == FLUSHING)
+_SNAPSHOTS: tuple[What, ...] = ("restore", "roll_back", *TOMBSTONES)  # They know only one log directory.
 
 _RELAY: dict[Kind, int] = {
     ("switch_relay", "all"): 4,
@@ -251,11 +263,26 @@ def left_out(can: Collection[str]) -> list[str]:
     return lines if MOUNTED in can else [*lines, f"power cuts and full disks are simulated (use {MOUNTED})"]
 
 
+def for_several_directories(kinds: Sequence[Kind], *, named: bool) -> tuple[tuple[Kind, ...], list[str]]:
+    """The kinds that brokers with several log directories can have, and a sentence on the others.
+
+    Raises RackspanError (exit code 2) if the user has `named` one of those.
+    """
+    others = ", ".join(dict.fromkeys(what for what, _ in kinds if what in _SNAPSHOTS))
+    if others and named:
+        raise usage_error(
+            f"cannot inject {others}", observed="brokers have several directories", do="omit --directories"
+        )
+    return tuple(k for k in kinds if k[0] not in _SNAPSHOTS), [f"left out: {others} (omit --directories)"] * bool(
+        others
+    )
+
+
 def without_degrades(kinds: Sequence[Kind]) -> tuple[Kind, ...]:
     """The kinds that a cluster can have whose topics require no racks, or that knows no degrades."""
     # Without a minimum of racks, elections are those of Apache Kafka, which may elect a broker that has lost its data.
     protected = ("degrade", "delete_records", "roll_back", "pause_with_acks_1", *TOMBSTONES, *_SEGMENTS, *OUTAGES)
-    return tuple(kind for kind in kinds if kind[0] not in protected and kind != ("lose_rack", "all"))
+    return tuple(kind for kind in kinds if kind[0] not in (*protected, *EMULATED) and kind != ("lose_rack", "all"))
 
 
 def schedule(
@@ -300,7 +327,10 @@ def _fault(rng: random.Random, kind: Kind, racks: Sequence[str], brokers: Sequen
     target = {"rack": rack, "pair": rack, "relay": rack, "node": node}.get(whom, "")
     if what == "change_config" and default:
         target = "cluster"
-    if what in ("disk_hang", "disk_slow"):  # on both sides of the 5 s after which a broker is fenced
+    if what == "blackout":
+        order = ",".join(rng.sample(list(racks), len(racks)))
+        return ScheduledFault(what, whom, "", seconds, order=order, loses="disk" if whom == "rack" else "")
+    if what in ("disk_hang", "disk_slow", "flush_hang"):  # on both sides of the 5 s after which a broker is fenced
         return ScheduledFault(what, whom, target, 2 * seconds)
     if what == "disk_low":
         return ScheduledFault(what, whom, target, 2 * seconds, much=rng.choice(_RESERVES_LEFT))

@@ -335,6 +335,6 @@ def test_a_cycle_that_cannot_be_checked_is_an_error_and_not_waited_for(tmp_path:
 
 
 def test_a_level_that_is_none_is_refused() -> None:
-    outcome = CliRunner().invoke(app, ["soak", "--level", "4"])
+    outcome = CliRunner().invoke(app, ["soak", "--level", "5"])
     assert isinstance(outcome.exception, RackspanError)
-    assert str(outcome.exception).startswith("invalid level 4") and outcome.exception.code == Exit.USAGE
+    assert str(outcome.exception).startswith("invalid level 5") and outcome.exception.code == Exit.USAGE
