@@ -20,7 +20,7 @@ from harness.soak.differential.results import SIGNATURES, Attempt, Campaign, Con
 from harness.soak.differential.sides import Side, play_on_all, running_side
 from harness.soak.differential.workload import USER
 from harness.spec.cluster_spec import ClusterSpec, parse
-from harness.spec.rackspan_level import FEATURE, at_level
+from harness.spec.rackspan_level import FEATURE, at_level, formatted_level
 
 _BROKER = {
     MIN_REPLICAS: 2,
@@ -34,12 +34,19 @@ _BROKER = {
     "socket.send.buffer.bytes": -1,
     "replica.socket.receive.buffer.bytes": -1,
 }
+_FLUSH = "flush.before.ack"
 # Leader balancing would come at a different time on each side.
 _SETTINGS = {"auto.leader.rebalance.enable": False}
 
 
 def spec_of(name: str, distribution: str, level: int | None = None) -> ClusterSpec:
-    """Three racks with Kafka's timeouts. Topics require two replicas, and two racks if the distribution can."""
+    """Three racks with Kafka's timeouts. Topics require two replicas, and two racks if the distribution can.
+
+    Stock Kafka does not flush, so Rackspan opts out unless `level` asks for the flush.
+    """
+    build = find(distribution)
+    racks = {MIN_RACKS: 2} if build.kind == "rackspan" else {}
+    unflushed = {_FLUSH: "false"} if level is None and formatted_level({}, build.patches) >= 4 else {}
     return parse(
         {
             "name": name,
@@ -51,7 +58,7 @@ def spec_of(name: str, distribution: str, level: int | None = None) -> ClusterSp
             "metrics": False,
             "users": [USER],
             "settings": _SETTINGS,
-            "broker": _BROKER | ({MIN_RACKS: 2} if find(distribution).kind == "rackspan" else {}),
+            "broker": _BROKER | racks | unflushed,
             **(at_level(level) if level else {}),
         }
     )
@@ -64,8 +71,8 @@ def settings_of(spec: ClusterSpec) -> dict[str, str]:
 
 def limits_of(candidate: ClusterSpec, baseline: ClusterSpec) -> Sequence[Limit]:
     """The published limits are costs of level 3 compared with stock Kafka, and allow nothing in another comparison."""
-    is_level_3 = MIN_RACKS in candidate.broker and candidate.features.get(FEATURE, 3) == 3
-    return PUBLISHED if is_level_3 and MIN_RACKS not in baseline.broker else ()
+    has_level_3 = MIN_RACKS in candidate.broker and candidate.features.get(FEATURE, 3) >= 3
+    return PUBLISHED if has_level_3 and MIN_RACKS not in baseline.broker else ()
 
 
 def run_campaign(

@@ -106,7 +106,7 @@ def test_a_file_without_settings_opens_but_sets_no_margins_of_a_new_campaign(tmp
 
 def test_both_sides_leave_the_buffers_of_replication_to_the_kernel() -> None:
     ours, theirs = (campaign.settings_of(campaign.spec_of("side", name)) for name in ("rackspan", "stock"))
-    assert ours == theirs | {"min.insync.racks": "2"}
+    assert ours == theirs | {"min.insync.racks": "2", "flush.before.ack": "false"}
     assert theirs["socket.send.buffer.bytes"] == theirs["replica.socket.receive.buffer.bytes"] == "-1"
 
 

@@ -95,6 +95,7 @@ def test_a_figure_beyond_its_limit_names_that_limit() -> None:
         ("rackspan", None, "stock", True),
         ("rackspan", 3, "stock", True),
         ("rackspan", 2, "stock", False),
+        ("rackspan", 4, "stock", True),
         ("rackspan", None, "rackspan", False),
         ("stock", None, "stock", False),
     ],
