@@ -198,6 +198,7 @@ public class DurableLog {
             unflushed = new ArrayList<>(earlier);
             unflushed.addAll(rolled);
             restart();
+            earlier.addAll(unflushed); // for a round that begins meanwhile
             unflushed.add(segment);
             former = owner;
             owner = null;
@@ -210,6 +211,7 @@ public class DurableLog {
             disk.flushFolder(folder());
         });
         synchronized (this) {
+            restart();
             durable = end;
             if (isOn) {
                 queue(); // for a new token
