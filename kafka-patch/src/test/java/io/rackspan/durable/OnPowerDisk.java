@@ -19,6 +19,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 abstract class OnPowerDisk {
 
     static final String ORDERS = "orders-0";
+    static final String JOURNAL = ".rackspan_journal-0";
+    static final String SEGMENT = ORDERS + "/00000000000000000000.log";
 
     @TempDir
     Path root;
@@ -48,6 +50,14 @@ abstract class OnPowerDisk {
 
     Broker afterCut() throws IOException {
         return on(broker.disk.cut(false)).load().replay();
+    }
+
+    long durableEnd() {
+        return log.durable().limit(log.logEndOffsetMetadata()).messageOffset;
+    }
+
+    boolean hasFailed() {
+        return broker.failures.hasOfflineLogDir(broker.directory.toString());
     }
 
     /** A power cut now changes none of the broker's logs. */

@@ -36,9 +36,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 /** What the logs have after a power cut. */
 final class ReplayTest extends OnPowerDisk {
 
-    private static final Path SEGMENT = Path.of(ORDERS, "00000000000000000000.log");
-    private static final Path JOURNAL = JournalFile.paths(Path.of("")).get(0);
-
     private record Cut(Image image, List<String> acknowledged) { }
 
     @Test
@@ -124,9 +121,9 @@ final class ReplayTest extends OnPowerDisk {
     void aTornGroupEndsTheJournal() throws Exception {
         broker.write(log, 0, 4);
         Image image = broker.disk.cut(false);
-        byte[] torn = image.files().get(JOURNAL).clone();
+        byte[] torn = image.files().get(Path.of(JOURNAL)).clone();
         torn[2 * JournalFormat.BLOCK_BYTES + 100] ^= 1;
-        image.files().put(JOURNAL, torn);
+        image.files().put(Path.of(JOURNAL), torn);
         assertEquals(List.of("0@0", "1@0", "2@0"), on(image).load().replay().batches(ORDERS));
     }
 
@@ -274,7 +271,7 @@ final class ReplayTest extends OnPowerDisk {
         log.truncateTo(0);
         broker.write(log, 1, 5);
         Image image = broker.disk.cut(false);
-        image.files().put(SEGMENT, backup);
+        image.files().put(Path.of(SEGMENT), backup);
         assertEquals(restoredBatches, on(image).load().replay().batches(ORDERS).size());
     }
 
@@ -282,7 +279,7 @@ final class ReplayTest extends OnPowerDisk {
     void nothingIsAppendedBehindAHole() throws Exception {
         broker.write(log, 0, 5);
         Image image = broker.disk.cut(false);
-        image.files().put(SEGMENT, Arrays.copyOf(image.files().get(SEGMENT), 20));
+        image.files().put(Path.of(SEGMENT), Arrays.copyOf(image.files().get(Path.of(SEGMENT)), 20));
         assertEquals(List.of(), on(image).load().replay().batches(ORDERS));
     }
 

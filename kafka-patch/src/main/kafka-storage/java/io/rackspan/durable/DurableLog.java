@@ -58,6 +58,9 @@ public class DurableLog {
     private int generation;
     private boolean isQueued;
 
+    /** Only the flusher's thread uses it. */
+    private long lookedUpNanos = System.nanoTime();
+
     /** Only {@link UnifiedLog} creates one. */
     public DurableLog(UnifiedLog log, Object logLock) {
         this.log = log;
@@ -282,6 +285,23 @@ public class DurableLog {
 
     private Path folder() {
         return log.dir().toPath();
+    }
+
+    /** Operators delete files with the token's suffix to free space. The round then flushes the log, with a new one. */
+    void lookUpToken(long nowNanos) {
+        if (nowNanos - lookedUpNanos < Tuning.LOOKUP_NANOS) {
+            return;
+        }
+        lookedUpNanos = nowNanos;
+        Owner known;
+        synchronized (this) {
+            known = owner;
+        }
+        if (known != null && known.token().isMissing(folder())) {
+            synchronized (this) {
+                owner = null;
+            }
+        }
     }
 
     /** Begins the log's part in a round. */

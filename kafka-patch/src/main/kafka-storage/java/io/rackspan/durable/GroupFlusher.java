@@ -145,6 +145,7 @@ final class GroupFlusher {
         List<Tail> tails = new ArrayList<>(taken.size());
         long bytes = 0;
         for (DurableLog log : taken) {
+            log.lookUpToken(began);
             Tail tail = log.takeTail();
             tails.add(tail);
             bytes += tail.bytes();

@@ -37,6 +37,7 @@ final class JournalFile {
     private boolean hasWarned;
     private int size;
     private int position;
+    private long foundNanos = System.nanoTime();
 
     JournalFile(Path path, Disk disk, int maxBytes) {
         this.path = path;
@@ -59,8 +60,15 @@ final class JournalFile {
         return channel != null;
     }
 
-    /** False if the file is full and cannot grow. */
+    /** False if the file is full and cannot grow, or if somebody has deleted it. */
     boolean makeRoom(int bytes) {
+        long nowNanos = System.nanoTime();
+        if (nowNanos - foundNanos >= Tuning.LOOKUP_NANOS) {
+            if (isMissing()) {
+                return false;
+            }
+            foundNanos = nowNanos;
+        }
         try {
             while (size - position < bytes) {
                 if (!mayGrow(bytes)) {
@@ -82,6 +90,10 @@ final class JournalFile {
             hasWarned = true;
             return false;
         }
+    }
+
+    private boolean isMissing() {
+        return channel != null && Files.notExists(path);
     }
 
     /** The journal takes no space from the reserve, or from the margin in which the broker warns of a full disk. */
@@ -141,10 +153,10 @@ final class JournalFile {
         }
     }
 
-    /** Call it when the entries are no longer needed. It also notices that somebody has deleted the file. */
+    /** Call it when the entries are no longer needed. */
     void rewind() {
         position = 0;
-        if (channel != null && Files.notExists(path)) {
+        if (isMissing()) {
             close();
         }
     }

@@ -48,6 +48,10 @@ public record Token(Uuid id) {
             .map(Uuid::fromString).map(Token::new).toList();
     }
 
+    boolean isMissing(Path folder) {
+        return Files.notExists(file(folder));
+    }
+
     void delete(Path folder) throws IOException {
         Files.deleteIfExists(file(folder));
     }

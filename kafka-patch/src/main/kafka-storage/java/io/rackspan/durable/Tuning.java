@@ -48,6 +48,9 @@ final class Tuning {
     /** A journal file that is not full after this time is deleted, so that no copy of a deleted record stays. */
     static final long FILE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
+    /** How often a token or a journal file that is in use is looked up, because somebody may have deleted it. */
+    static final long LOOKUP_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private double recentBytes;
     private long lastNanos;
 
