@@ -2,9 +2,12 @@
 package io.rackspan.metadata;
 
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.metadata.ConfigRecord;
 import org.apache.kafka.common.metadata.FeatureLevelRecord;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataImage;
 import org.apache.kafka.image.MetadataProvenance;
@@ -15,6 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 import io.rackspan.common.Degrade;
 import io.rackspan.common.Rule;
+import io.rackspan.metadata.settings.UnenforcedDescriptions;
 import io.rackspan.metadata.settings.UnenforcedSetting;
 
 import java.time.Instant;
@@ -100,6 +104,17 @@ final class FlushingTest {
         set("t", RACKS, "1");
         set("t", Degrade.NAME, new Degrade(1, "2", Instant.EPOCH, Instant.MAX, "User:a", "test", 1).toString());
         assertTrue(rules.isFlushed("t") && rules.isFlushed(OFFSETS));
+    }
+
+    @Test
+    void aTopicIsDescribedWithTheClusterDefault() {
+        level(4);
+        set(CLUSTER, FLUSH, "false");
+        DescribeConfigsResourceResult entry = new DescribeConfigsResourceResult().setName(FLUSH).setValue("")
+            .setConfigSource(ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG.id());
+        UnenforcedDescriptions.mark(new DescribeConfigsResult().setResourceType(ConfigResource.Type.TOPIC.id())
+            .setResourceName("t").setConfigs(List.of(entry)), rules, () -> new NodeSettings(1, Map.of()));
+        assertEquals("false", entry.value());
     }
 
     private List<String> unenforced(Map<String, String> file) {

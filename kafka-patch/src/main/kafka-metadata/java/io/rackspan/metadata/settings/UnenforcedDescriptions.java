@@ -8,6 +8,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 
+import io.rackspan.metadata.Flushing;
 import io.rackspan.metadata.LevelSettings;
 import io.rackspan.metadata.NodeSettings;
 import io.rackspan.metadata.RackRules;
@@ -64,6 +65,10 @@ public final class UnenforcedDescriptions {
         }
         found.ifPresent(setting -> entry.setDocumentation(UnenforcedSetting.MARK + setting.text()));
         boolean isOfNode = source == ConfigSource.DYNAMIC_BROKER_CONFIG || source == ConfigSource.STATIC_BROKER_CONFIG;
+        if (source == ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG && name.equals(Flushing.NAME)) {
+            // Logs do not read this setting, so the configuration of a log lacks the cluster default.
+            entry.setValue(rules.clusterDefault(name, entry.value()));
+        }
         if (resource.type() != ConfigResource.Type.TOPIC || !isOfNode) {
             return;
         }
