@@ -25,6 +25,7 @@ _REJECTED: dict[_Path, str] = {
     ("stalls",): _NO_FAULT,
     ("cluster",): _AS_IT_IS,
     ("client",): "the client library follows from the existing cluster",
+    ("profiler",): "the brokers of an existing cluster cannot be profiled",
     ("oracle",): _NO_LOGS,
     ("topic", "leaders"): "an existing cluster places the replicas itself",
     ("topic", "idle_partitions"): _AS_IT_IS,

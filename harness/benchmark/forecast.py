@@ -13,6 +13,8 @@ VERDICT_ROUNDS, RECORDS_FOR = 6, {"p50": 200, "p99": 10_000}
 # Typical seconds on a small machine.
 _NODE_START_S, _CLIENT_START_S, _TURN_S, _RESTART_S = 3.0, 2.0, 0.3, 20.0
 _MANY_CLIENTS_S = 0.2  # more for each producer and consumer of several topics or groups
+PROFILER_WARMUP_S, PROFILER_SETTLE_S = 1.5, 0.2
+_PROFILER_S = 1.5  # for each broker: to start and stop its recording, and to read it
 _MAX_RECORDS = 53_000_000  # of a load client's record file, which is mapped as a whole
 _LONG_S = 1e7  # a client that counts needs no room for its records
 
@@ -33,7 +35,23 @@ def seconds(workload: Workload) -> float:
     clusters = len({mode.cluster_key for mode in workload.modes})
     before = clusters * (nodes * _NODE_START_S + plan.warmup_in_turns) + modes * _CLIENT_START_S + plan.warmup
     before += modes * _MANY_CLIENTS_S * workload.size.clients if workload.has_many_clients else 0
-    return before + _search_seconds(workload) + plan.rounds * modes * block_seconds(workload)
+    profiled = {mode.cluster_key for mode in workload.profiled_modes} if profiled_rounds(workload) else set()
+    after = len(workload.profiled_modes) * _profiled_seconds(workload) + len(profiled) * nodes * _PROFILER_S
+    return before + _search_seconds(workload) + plan.rounds * modes * block_seconds(workload) + after
+
+
+def profiled_rounds(workload: Workload) -> int:
+    """The rounds with a profiler. By default there are none where no difference can become clear."""
+    if workload.profiler.rounds is not None:
+        return workload.profiler.rounds
+    is_here = not isinstance(workload, ExistingWorkload) and workload.cluster.backend in ("local", "netns")
+    return 2 if is_here and workload.blocks.rounds >= VERDICT_ROUNDS else 0
+
+
+def _profiled_seconds(workload: Workload) -> float:
+    """The time for which a mode sends to profiled brokers. One more block is for the phases of requests."""
+    rounds = profiled_rounds(workload)
+    return rounds and 2 * PROFILER_WARMUP_S + (rounds + 1) * (PROFILER_SETTLE_S + workload.profiler.seconds)
 
 
 def _search_seconds(workload: Workload) -> float:
@@ -54,6 +72,7 @@ def schedule_seconds(workload: Workload) -> float:
         return _LONG_S
     plan = workload.blocks
     sending = plan.warmup + plan.warmup_in_turns + (plan.rounds + plan.spare) * block_seconds(workload)
+    sending += _profiled_seconds(workload)
     rate = max([workload.load.rate, *(mode.background.rate for mode in workload.modes if mode.background)])
     if 1.1 * sending * rate > _MAX_RECORDS:
         raise usage_error(

@@ -18,6 +18,7 @@ from harness.benchmark.leader_moves import LeaderMoves
 from harness.benchmark.mode_run import ModeClients, ModeRun, consumed_by_groups, current_leaders, start_mode
 from harness.benchmark.modes import ClusterKey, Mode
 from harness.benchmark.plan import fault_first, planned, take_turns, warmups
+from harness.benchmark.profiling import profile
 from harness.benchmark.stalls import stall_seed, stalled
 from harness.benchmark.tuner import Tuner
 from harness.benchmark.validity import late, reasons, saturated, too_late
@@ -95,7 +96,10 @@ def run_bench(
                 cluster.wait_in_sync()
         moves = LeaderMoves(lambda: current_leaders(mode_runs))
         measure(run, workload, mode_runs, seed, progress, moves.check)
-        run.update(spec=run.manifest["spec"] | {"warnings": [*warnings, *moves.warnings()]})
+        warnings += moves.warnings()
+        run.update(spec=run.manifest["spec"] | {"warnings": warnings})
+        warnings += profile(run, workload, mode_runs, progress)
+        run.update(spec=run.manifest["spec"] | {"warnings": warnings})
         with progress.step("clients stopped"):
             consumed = consumed_by_groups(workload, load.stop())
         run.update(spec=run.manifest["spec"] | {"consumed": consumed})
@@ -346,6 +350,7 @@ def _part(
     ended_mono_ns = time.monotonic_ns()  # counting swaps reads the metadata log, which is no part of the block
     rate, acked = acked_per_second(begun, ended), ended["acked"] - begun["acked"]
     observed |= {"acked": acked, "acked_per_s": round(rate, 1), "lag_p99_us": ended["lag_p99_us"]}
+    observed |= {name: ended[name] for name in ("p50_us", "consumed_p50_us") if name in ended}
     observed["compression_rate"] = round(mode_run.client.compression_rate(), 4)
     if own and traffic and (later := own.traffic()):
         observed["bytes"] = traffic.until(later, own.replicas)

@@ -15,7 +15,7 @@ from harness.benchmark.load_plan import Consumers, Load
 from harness.benchmark.modes import Mode, kind_of
 from harness.benchmark.scale import Size
 from harness.benchmark.search import Search
-from harness.benchmark.workload_sections import BlockFault, Blocks, Limits, Ramp, Stalls, TopicPlan
+from harness.benchmark.workload_sections import BlockFault, Blocks, Limits, Profiler, Ramp, Stalls, TopicPlan
 from harness.common.errors import environment_error, usage_error
 from harness.common.paths import project_root
 from harness.common.validation import read_yaml, validated
@@ -50,6 +50,7 @@ class Workload(Strict):
     )
     control: bool = Field(True, description="`rackspan bench` measures the baseline twice if no mode is the control")
     blocks: Blocks = Blocks()  # type: ignore[call-arg]
+    profiler: Profiler = Profiler()  # type: ignore[call-arg]
     search: Search | None = None
     fault: BlockFault | None = None
     stalls: Stalls | None = None
@@ -179,6 +180,11 @@ class Workload(Strict):
         """The distributions of its modes and of its client."""
         client = [] if self.client in (None, OWN_CLIENT) else [self.client]
         return list(dict.fromkeys([*(mode.distribution for mode in self.modes), *client]))
+
+    @property
+    def profiled_modes(self) -> list[Mode]:
+        """All modes but the controls."""
+        return [mode for mode in self.modes if mode.role not in ("control", "stock-control")]
 
     @property
     def size(self) -> Size:

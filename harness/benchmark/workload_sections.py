@@ -74,6 +74,14 @@ class Blocks(Strict):
     warmup_in_turns: Seconds = Field(0, ge=0, le=3600, description="then each cluster so long, one mode at a time")
 
 
+class Profiler(Strict):
+    """Rounds after the measured ones, in which the brokers are profiled, without faults and stalls."""
+
+    rounds: int | None = Field(None, ge=0, le=100, description="by default 2 if a verdict is possible, otherwise 0")
+    seconds: Seconds = Field(3, gt=0, le=60, description="length of each block")
+    above: float = Field(1, ge=1, description="profile only if the modes differ by this factor, where that is known")
+
+
 class Limits(Strict):
     """Limits of a valid block: beyond one of these it measures the machine rather than Kafka."""
 

@@ -85,7 +85,7 @@ def shortened() -> tuple[Workload, Workload, Workload]:
 
 def _with_blocks(given: Workload, **lengths: float) -> Workload:
     blocks = given.blocks.model_copy(update={"spare": min(given.blocks.spare, SPARE_ROUNDS), **lengths})
-    return given.model_copy(update={"blocks": blocks})
+    return given.model_copy(update={"blocks": blocks, "profiler": given.profiler.model_copy(update={"rounds": 0})})
 
 
 def on_jvm(given: Workload, jvm: Literal["quick", "full"]) -> Workload:

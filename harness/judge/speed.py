@@ -33,6 +33,8 @@ _TOPIC = {
     "retention.bytes": 32 << 20,
     "file.delete.delay.ms": 1000,
 }
+# No smaller difference can become clear, so it needs no explanation.
+_PROFILED_FROM = 1.07
 _BROKER = {"log.retention.check.interval.ms": 5000}
 
 
@@ -63,6 +65,7 @@ def benchmarks(build: Build, base: Build, jvm: Literal["quick", "full"]) -> list
             mode("again", "control", base, f"{base.label} once more", f"{base.home}/."),
         ],
         "client": OWN_CLIENT,  # a patch may change the client too
+        "profiler": {"seconds": 2, "above": _PROFILED_FROM},
         "record": "histogram",
         "limits": _LIMITS,
     }

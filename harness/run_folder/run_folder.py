@@ -198,6 +198,14 @@ class RunFolder:
         """Writes records counted by block and bucket as one Parquet file."""
         return self._add("histograms", rows, part)
 
+    def add_profiles(self, rows: Sequence[Mapping[str, Any]], part: str = "part") -> Path:
+        """Writes the times of a broker's stacks as one Parquet file."""
+        return self._add("profiles", pa.Table.from_pylist(list(rows), arrow_schema("profiles")), part)
+
+    def add_requests(self, rows: Sequence[Mapping[str, Any]], part: str = "part") -> Path:
+        """Writes the phases of requests as one Parquet file."""
+        return self._add("requests", pa.Table.from_pylist(list(rows), arrow_schema("requests")), part)
+
     def update(self, **changes: Any) -> None:
         """Replaces manifest values that are known only later, e.g. versions."""
         unknown = sorted(set(changes) - set(self.manifest))

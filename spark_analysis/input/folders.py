@@ -21,7 +21,7 @@ from spark_analysis.locations import Location, below, files, fingerprint, parque
 
 NEEDED = ("acks", "reads", "metrics", "fetches")
 # Older run folders lack these tables; one without them is complete.
-OPTIONAL = ("histograms", "polls")
+OPTIONAL = ("histograms", "polls", "profiles", "requests")
 # Threads of one process may write their events in another order than they read the clock.
 CLOCK_TOLERANCE_NS = 1_000_000_000
 

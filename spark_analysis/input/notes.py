@@ -142,6 +142,13 @@ class _Block(_Read):
     bytes: _Bytes | None = None
 
 
+class _Profiled(_Read):
+    role: str
+    pair: Int32
+    part: str
+    acked: Int
+
+
 class _Sample(_Read):
     load: str
     role: str
@@ -255,6 +262,8 @@ def _of(row: dict[str, Any]) -> type[_Read]:
     """The model of the data of an event."""
     if (row["kind"], row["name"]) == ("phase", "block"):
         return _Block
+    if (row["kind"], row["name"], row["state"]) == ("phase", "profile", "end"):
+        return _Profiled
     if row["kind"] != "note":
         return _Lost if "logs" in row["data"] else _Read
     if row["name"] == "producer" and "anchor_mono_ns" in row["data"]:

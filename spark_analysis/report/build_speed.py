@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from spark_analysis.report import words
+from spark_analysis.report import causes, words
 from spark_analysis.statistics.verdict_words import IMPROVED, NOISY, NOT_ENOUGH, NOT_SHOWN, REGRESSED, WITHIN_NOISE
 
 BETTER, WORSE, SAME, UNKNOWN = "better", "worse", "no clear difference", "inconclusive"
@@ -13,6 +13,7 @@ PRICE = "higher for that gain"
 # A new JVM can be a few per cent faster or slower than another of the same build for its whole life. One control
 # samples that only once, so a smaller difference is never blamed on a patch.
 LEAST_CLEAR = 1.1
+_CPU = "CPU time per record"
 _ROLES = ("candidate", "baseline")
 _CAUSES = {NOT_ENOUGH: "there are too few rounds for a verdict"}
 
@@ -20,7 +21,22 @@ Row = dict[str, Any]
 
 
 def measures(data: dict[str, Any]) -> Iterator[Row]:
-    """The rows of one benchmark. A build has no verdict without the `required` ones."""
+    """The rows of one benchmark. A build has no verdict without the `required` ones.
+
+    A clear difference has an `explanation` and a `first_cause`, if the benchmark was profiled.
+    """
+    profile = next((each for each in data.get("profiles", []) if each["role"] == "candidate"), None)
+    for row in _measures(data):
+        row |= {"explanation": "", "first_cause": ""}
+        # A profile shows typical requests, and not the slowest.
+        if profile and row["required"] and row["result"] in (BETTER, WORSE, PRICE):
+            asked = {"is_worse": row["result"] != BETTER, "of_cpu": row["name"].startswith(_CPU)}
+            row["explanation"] = causes.explanation(profile, **asked)
+            row["first_cause"] = next(iter(causes.causes(profile, **asked)), "")
+        yield row
+
+
+def _measures(data: dict[str, Any]) -> Iterator[Row]:
     knee, cpu = data["knee"], data["processor_time"] or {"modes": []}
     if knee:
         values = _values(knee["capacity"], "per_s", lambda rate: f"{words.short(rate)} records/s")
@@ -34,7 +50,7 @@ def measures(data: dict[str, Any]) -> Iterator[Row]:
     ratio = next((row["ratio"] for row in cpu["modes"] if row["role"] == "candidate"), None)
     # Seconds per million records are microseconds per record.
     values = _values(cpu["modes"], "seconds", lambda us: f"{words.short(us)} µs")
-    cost = _row(f"CPU time per record at {'full speed' if knee else 'a steady rate'}", ratio, values)
+    cost = _row(f"{_CPU} at {'full speed' if knee else 'a steady rate'}", ratio, values)
     # A faster broker gets smaller batches, which alone can raise the CPU time of a record.
     yield cost | {"result": PRICE} if (speed["result"], cost["result"]) == (BETTER, WORSE) else cost
 

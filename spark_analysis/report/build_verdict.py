@@ -37,7 +37,7 @@ def judged(parts: Sequence[Row]) -> Row | None:
         "checks": [check | {"mark": MARKS[check["state"]]} for check in checks],
         "measures": measures,
         "method": _method(benchmarks),
-        "lines": [*(line for check in checks for line in _check_lines(check)), *map(_measure_line, measures)],
+        "lines": [*(line for check in checks for line in _check_lines(check)), *_measure_lines(measures)],
     }
 
 
@@ -73,19 +73,24 @@ def _verdict(build: str, base: str, checks: Sequence[Row], measures: Sequence[Ro
         others = f", and {len(rows) - 1} other measure{' is' if len(rows) == 2 else 's are'} {result}"
         return build_speed.change(rows[0]) + (others if rows[1:] else "") if rows else ""
 
+    def why(result: str) -> str:
+        cause = next((row["first_cause"] for row in measures if row["result"] == result and row["first_cause"]), "")
+        return f" The first cause is {cause}." if cause else ""
+
     worse, better = changes(WORSE), changes(BETTER)
     if failures := named(FAILED):
-        slower = f" It is also slower than {base}: {worse}." if worse else ""
+        slower = f" It is also slower than {base}: {worse}.{why(WORSE)}" if worse else ""
         return FAILED, f"{build} failed. {' '.join(failures)}{slower}"
     if worse:
-        return FAILED, f"{build} is slower than {base}: {worse}."
+        return FAILED, f"{build} is slower than {base}: {worse}.{why(WORSE)}"
     undecided = [row for row in measures if row["required"] and row["result"] == build_speed.UNKNOWN]
     causes = dict.fromkeys(f"Speed: {row['cause']}." for row in undecided)
     if unknown := [*named(UNKNOWN), *causes]:
         return UNKNOWN, f"There is no verdict on {build}. {' '.join(unknown)}"
     if better:
         price = f" In return, {changes(PRICE)}." if changes(PRICE) else ""
-        return PASSED, f"{build} passed all checks, and is faster than {base}: {better}.{price}{_hidden(measures)}"
+        faster = f"is faster than {base}: {better}.{why(BETTER)}"
+        return PASSED, f"{build} passed all checks, and {faster}{price}{_hidden(measures)}"
     return PASSED, f"{build} passed all checks, and is not clearly slower or faster than {base}.{_hidden(measures)}"
 
 
@@ -113,6 +118,13 @@ def _method(benchmarks: Sequence[Row]) -> str:
 def _check_lines(check: Row) -> list[str]:
     details = check["details"] if check["state"] in (FAILED, UNKNOWN) else []
     return [f"{MARKS[check['state']]} {check['name']}: {check['summary']}", *(f"    {line}" for line in details)]
+
+
+def _measure_lines(measures: Sequence[Row]) -> Iterator[str]:
+    for row in measures:
+        yield _measure_line(row)
+        if row["explanation"]:
+            yield f"    {row['explanation']}"
 
 
 def _measure_line(row: Row) -> str:

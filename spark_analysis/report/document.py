@@ -11,7 +11,7 @@ import pyarrow as pa
 
 from spark_analysis.errors import AnalysisError
 from spark_analysis.input import schemas
-from spark_analysis.report import build_verdict, first_screen, outage, outage_raw, tuning, words
+from spark_analysis.report import build_verdict, causes, first_screen, outage, outage_raw, tuning, words
 from spark_analysis.report.benchmark import conditions, page_section, traffic
 from spark_analysis.report.benchmark import raw as bench_raw
 from spark_analysis.report.benchmark.headline import headline, promises
@@ -103,6 +103,7 @@ def part(raw: AnyRaw) -> Section:
         measured = page_section.section(raw)
         found["bench"], found["title"] = measured.data, words.load_title(measured.data["workload"])
         found["findings"] += tuning.findings(measured.data) + words.bench_findings(measured.data)
+        found["findings"] += causes.findings(measured.data)
         found["findings"] += conditions.findings(found["spec"], measured.data["compression"])
         found["findings"] += traffic.findings(measured.data["traffic"])
         found["warnings"] += [f"{raw.id}: {text}" for text in conditions.warnings(found["spec"])]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from spark_analysis.report import words
+from spark_analysis.report import causes, words
 from spark_analysis.report.markdown_table import heading, items, paragraph, table
 from spark_analysis.report.scorecard import table as scorecard_table
 
@@ -31,6 +31,7 @@ def summary(document: dict[str, Any]) -> str:
         if run["bench"]:
             data = run["bench"]
             parts += [_goals(data), _steps(data["knee"]) if data.get("knee") else _latency(data), _ratios(data)]
+            parts += [_profile(profile) for profile in data.get("profiles", [])]
         if "scorecard" in run:
             parts += [table(head, rows) for head, rows in scorecard_table.tables(run["scorecard"])]
         parts += [_provenance(run)]
@@ -44,8 +45,26 @@ def _build(judged: dict[str, Any]) -> str:
         [row["name"], *row["values"], words.number(row["estimate"]), words.span(row), words.noise(row), row["result"]]
         for row in judged["measures"]
     ]
-    parts = [table(["check", "result"], checks), table(head, speed) if speed else "", paragraph(judged["method"])]
+    why = items(f"{row['name']}: {row['explanation']}" for row in judged["measures"] if row["explanation"])
+    parts = [table(["check", "result"], checks), table(head, speed) if speed else "", why, paragraph(judged["method"])]
     return "\n\n".join(filter(None, parts))
+
+
+def _profile(profile: dict[str, Any]) -> str:
+    methods = [
+        [causes.method_name(r["method"]), causes.KINDS[r["kind"]], *map(words.short, r["us"]), causes.signed(r["more"])]
+        for r in profile["methods"]
+        if r["clear"]
+    ]
+    phases = [
+        [r["api"], *(f"{words.short(r[p][0])} ({causes.signed(r[p][0] - r[p][1])})" for p in causes.PHASES)]
+        for r in profile["phases"]
+    ]
+    tables = [
+        (["µs per record", "kind of time", profile["mode"], "baseline", "difference"], methods),
+        ([f"µs per request with {profile['mode']} (difference)", *causes.PHASES.values()], phases),
+    ]
+    return "\n\n".join(table(head, rows) for head, rows in tables if rows)
 
 
 def _modes(modes: Sequence[dict[str, Any]]) -> str:

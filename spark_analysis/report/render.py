@@ -11,8 +11,8 @@ from typing import Any
 from markupsafe import Markup
 
 from spark_analysis.html_templates import rendered
-from spark_analysis.report import charts, first_screen, forest, plots, question_charts, vega, words
-from spark_analysis.report.benchmark import benchmark_charts
+from spark_analysis.report import causes, charts, first_screen, forest, plots, question_charts, vega, words
+from spark_analysis.report.benchmark import benchmark_charts, flame_graph
 from spark_analysis.report.scorecard import chart as scorecard_chart
 from spark_analysis.report.scorecard import table as scorecard_table
 
@@ -73,6 +73,7 @@ def page(document: dict[str, Any], drawn: Pictures | None = None) -> str:
         narrow_ratios=Markup(_ratios(document, forest.NARROW)),
         answers={q["id"]: Markup(question_charts.picture(q)) for q in document.get("questions", [])},
         words=words,
+        causes=causes,
         scorecard=scorecard_table,
     )
 
@@ -95,7 +96,7 @@ def _pictures(run: dict[str, Any]) -> dict[str, str]:
     name = run["run_id"]
     found = {key: _still(spec) for key, spec in _specifications(run).items()}
     if run["bench"]:
-        return benchmark_charts.pictures(run["bench"], name) | found
+        return benchmark_charts.pictures(run["bench"], name) | flame_graph.pictures(run["bench"]) | found
     return scorecard_chart.pictures(run["scorecard"], name) if "scorecard" in run else found
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import tomllib
 import zipfile
 from collections.abc import Iterable
@@ -11,8 +10,9 @@ from fnmatch import fnmatchcase
 from functools import cached_property
 from pathlib import Path
 
-from harness.common.errors import environment_error
 from harness.common.paths import project_root
+from harness.distribution.artifacts import Artifact as Artifact
+from harness.distribution.artifacts import artifacts as artifacts
 from kpatch.classfile import ABSTRACT, INTERFACE, ClassFile
 
 # What classes name that start brokers: their tests go one class a JVM.
@@ -50,27 +50,6 @@ def selection(level: int, file: Path | None = None) -> Selection:
     raw = tomllib.loads((file or project_root() / "kafka-patch" / "upstream-tests.toml").read_text(encoding="utf-8"))
     differs = raw["differs"] | raw["differs_at"]["raised" if level else "zero"]
     return Selection(tuple(raw["quick"]), raw["limits"], raw["skipped"], differs)
-
-
-@dataclass(frozen=True)
-class Artifact:
-    """A locked file of the build: what it is, the SHA-256 of its content, where it lies."""
-
-    name: str
-    sha256: str
-    file: Path
-
-
-def artifacts(*roles: str) -> list[Artifact]:
-    """Locked files of some roles, in the order of the roles. Raises RackspanError (exit code 4) before a build."""
-    listing = project_root() / "build" / "artifacts.json"
-    if not listing.is_file():
-        raise environment_error(
-            "artifacts are not resolved", observed=f"{listing} is missing", do="build with `./rackspan build`"
-        )
-    rows = json.loads(listing.read_text(encoding="utf-8"))
-    found = [Artifact(a["name"], a["sha256"], Path(a["file"])) for role in roles for a in rows if role in a["roles"]]
-    return list(dict.fromkeys(found))
 
 
 class JarClasses:

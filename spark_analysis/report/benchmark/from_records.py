@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from itertools import pairwise
 from typing import Any
 
@@ -23,7 +23,7 @@ from spark_analysis.report.collected import rows
 from spark_analysis.report.promises import EARLY, has_set, required, topic_settings, waits
 from spark_analysis.statistics import histograms
 from spark_analysis.statistics.counts import RECORDS, VALUE
-from spark_analysis.transforms import benchmark, end_to_end, latency, oracle
+from spark_analysis.transforms import benchmark, end_to_end, latency, oracle, profiles
 from spark_analysis.transforms.clock import CLOCK_OBSERVED
 
 # So many records and every microsecond is a value of its own; beyond, values are buckets of 0.4 %.
@@ -69,7 +69,14 @@ def raw_of(spark: SparkSession, run: Run, manifest: dict[str, Any]) -> Raw:
         overwritten={r["producer"]: r["lost"] for r in rows(benchmark.overwritten(run.acks))} if exact else {},
         silences=rows(benchmark.silences(run.acks, windows).drop("run")) if spec["fault"] else [],
         around=_around(spark, run, spec, known) if spec["fault"] else [],
+        stacks=_summed(spark, run, "profiles", profiles.by_method),
+        requests=_summed(spark, run, "requests", profiles.by_phase),
     )
+
+
+def _summed(spark: SparkSession, run: Run, name: str, by: Callable[[DataFrame], DataFrame]) -> pa.Table | None:
+    """The sums of a table that only profiled runs have."""
+    return _sorted(by(read_table(spark, run.folder.path, name)).toArrow()) if run.folder.rows.get(name) else None
 
 
 def _sorted(table: pa.Table) -> pa.Table:

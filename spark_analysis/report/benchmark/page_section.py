@@ -27,6 +27,7 @@ from spark_analysis.report.benchmark.control import explain_unknown_noise
 from spark_analysis.report.benchmark.fault import fault
 from spark_analysis.report.benchmark.oracle import against_oracle
 from spark_analysis.report.benchmark.plan import against_plan
+from spark_analysis.report.benchmark.profiles import profiles
 from spark_analysis.report.benchmark.raw import Raw
 from spark_analysis.report.benchmark.rounds import Rounds, Variant
 from spark_analysis.report.section import Section
@@ -131,6 +132,9 @@ def section(raw: Raw) -> Section:
     steps = knee.steps(raw.events, data["invalid"]) if spec.get("ramp") else []
     data["knee"] = knee.knee(spec["modes"], steps, measured) if spec.get("ramp") else None
     data["processor_time"] = processor_time.processor_time(spec["modes"], found, measured, RAMP if ramps else QUIET)
+    data["profiles"] = profiles(raw, spec["modes"])
+    for name, table in (("bench_stacks", raw.stacks), ("bench_requests", raw.requests)):
+        tables |= {} if table is None else {name: _table(raw, table)}
     data["swaps"] = swaps(found, spec["modes"])
     data["goals"] = verdicts.goals(data, measured)
     explain_unknown_noise(data, measured)

@@ -17,13 +17,13 @@ from spark_analysis.input.blocks import finished_blocks
 BENCH = "bench"
 # Width of the time buckets around a fault.
 AROUND_BUCKET_NS = 250_000_000
-_TABLES = ("latencies", "send_lags", "received", "ideal")
+_TABLES = ("latencies", "send_lags", "received", "ideal", "stacks", "requests")
 _FACTS = ("manifest", "events", "exact", "overwritten", "silences", "around")
 
 
 @dataclass(frozen=True)
 class Raw:
-    """Of one run; ``events`` are those of blocks and producers.
+    """Of one run; ``events`` are those of blocks, profiles and producers.
 
     latencies: block, part, outcome, cause, value (µs; null: not acknowledged), records, max_us. send_lags: block, part,
     value (µs), records, and quarter where it was counted. received: block, part, value (µs from due until consumed),
@@ -31,7 +31,8 @@ class Raw:
     None without fetches. ``exact``: a value is a microsecond, else a bucket of 0.4 %.
 
     overwritten: lost records by producer, as far as the places of others show it. silences and around: rows of
-    transforms/benchmark.py, of runs with a fault.
+    transforms/benchmark.py, of runs with a fault. stacks and requests: rows of transforms/profiles.py, of profiled
+    runs.
     """
 
     manifest: dict[str, Any]
@@ -44,6 +45,8 @@ class Raw:
     overwritten: dict[str, int]
     silences: list[dict[str, Any]]
     around: list[dict[str, Any]]
+    stacks: pa.Table | None = None
+    requests: pa.Table | None = None
 
     @property
     def id(self) -> str:
@@ -73,5 +76,6 @@ def of_files(facts: Mapping[str, Any], tables: Mapping[str, pa.Table]) -> Raw:
 
 
 def kept_events(events: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
-    """The events of blocks and of producers."""
-    return [e for e in events if (e["kind"], e["name"]) in (("phase", "block"), ("note", "producer"))]
+    """The events of blocks, profiles and producers."""
+    kept = (("phase", "block"), ("phase", "profile"), ("note", "producer"))
+    return [e for e in events if (e["kind"], e["name"]) in kept]

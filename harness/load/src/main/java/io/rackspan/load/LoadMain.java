@@ -14,7 +14,7 @@ import java.nio.file.Path;
  * Entry point: {@code produce} sends on a fixed schedule, {@code read} reads a topic back for checking, {@code copy}
  * copies one in transactions, {@code streams} does so with Kafka Streams, {@code cycles} times transactions, {@code
  * consume} reads a topic in a group, {@code topics} keeps temporary topics, {@code serve} does these for many callers at
- * once.
+ * once. For profiles, {@code stacks} sums recordings, and {@code request-log} turns the brokers' request log on.
  */
 public final class LoadMain {
 
@@ -67,6 +67,8 @@ public final class LoadMain {
         ConsumeRun.addOptions(commands.addParser("consume")
             .help("Reads a topic in a group and commits offsets until a line 'stop' on stdin."));
         TopicsRun.addOptions(commands.addParser("topics").help("Creates topics on request, and deletes them when stdin ends."));
+        StacksRun.addOptions(commands.addParser("stacks").help("Sums the events of Flight Recorder files by stack."));
+        RequestLogRun.addOptions(commands.addParser("request-log").help("Makes all brokers log each request."));
         commands.addParser("serve").help("Does what each connection to a socket says, until stdin ends.")
             .addArgument("--socket").required(true).type(OptionTypes.path()).metavar("FILE")
             .help("Socket to listen on, in a folder that only its owner can enter.");
@@ -91,6 +93,8 @@ public final class LoadMain {
             case "cycles" -> new CyclesRun(options, caller).run();
             case "consume" -> new ConsumeRun(options, caller).run();
             case "topics" -> topics(options, parser, caller);
+            case "stacks" -> StacksRun.run(options, caller);
+            case "request-log" -> RequestLogRun.run(options);
             default -> serve(options.get("socket"), parser, caller);
         };
     }
