@@ -17,7 +17,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 /** The controller acts on a stalled flush within seconds, but only if the stall stands out. */
 final class HungFlushTest {
 
-    private static final FlushStall HUNG = new FlushStall(1500, 0);
+    private static final FlushStall HUNG = new FlushStall(1250, 0);
 
     private final TimedCluster cluster =
         new TimedCluster(4, "abc", List.of(List.of(1, 2, 3)), TimedCluster.TWO_RACKS);
@@ -48,7 +48,7 @@ final class HungFlushTest {
 
     @Test
     void leaderMovesWithTheFirstReportAndItsBrokerReturnsWithTheDisk() {
-        assertNothingHappens(new FlushStall(1499, 0));
+        assertNothingHappens(new FlushStall(1249, 0));
         report(ContactReport.PERIOD_MS, HUNG);
         assertEquals(List.of(2), cluster.elected);
         report(3000, HUNG);

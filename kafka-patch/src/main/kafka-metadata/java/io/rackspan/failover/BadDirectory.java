@@ -8,10 +8,10 @@ import io.rackspan.protocol.TaggedField;
 import java.util.List;
 
 /**
- * A log directory that has failed or completes no append. Brokers list theirs in a tagged field of the heartbeat. The
+ * A log directory that has failed or has stalled. Brokers list theirs in a tagged field of the heartbeat. The
  * active controller lists all of them in its response to a ListPartitionReassignments request for no topics.
  *
- * @param stalledMs how long appends have made no progress, or {@link #FAILED}
+ * @param stalledMs how long appends or flushes have made no progress, or {@link #FAILED}
  */
 public record BadDirectory(int broker, String path, int stalledMs) {
 

@@ -60,7 +60,7 @@ public final class FailoverTimes {
 
     /** The stall of a flush from which its broker is fenced, if flushes were prompt before and are so elsewhere. */
     public static long hungFlushMs(FailoverSettings settings) {
-        return 3L * settings.timeoutMs() / 2;
+        return 5L * settings.timeoutMs() / 4;
     }
 
     /** The stall of a disk from which its broker is fenced. */
