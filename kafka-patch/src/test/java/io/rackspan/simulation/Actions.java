@@ -17,12 +17,14 @@ final class Actions {
     private final Faults faults;
     private final Rollbacks rollbacks;
     private final SettingChanges settings;
+    private final Blackouts blackouts;
 
     Actions(World world) {
         this.world = world;
         this.faults = new Faults(world);
         this.rollbacks = new Rollbacks(world);
         this.settings = new SettingChanges(world);
+        this.blackouts = new Blackouts(world);
     }
 
     /** Acts. Returns what has happened, in words, or null if nothing has. */
@@ -56,6 +58,10 @@ final class Actions {
             case SWITCH_RELAY -> world.relays.switchSetting(broker, choice);
             case RELAY_FAULT -> world.relays.fail(broker, choice);
             case FLUSH -> flush(replica);
+            case SLOW_FLUSHES -> blackouts.slowFlushes(broker, choice);
+            case FLUSH_ROUND -> blackouts.flushRound(broker);
+            case SWITCH_FLUSHES -> blackouts.switchFlushes(choice);
+            case BLACKOUT -> faults.cutAllPower(choice);
             case PREFERRED -> ifChanged(() -> world.controller.electPreferredLeader(set.index), "preferred leader election");
             case BALANCE -> ifChanged(world.controller::balanceLeaders, "leaders are balanced");
             case UNCLEAN_ELECTION -> set.electUncleanly() ? "an operator requests an unclean election" : null;

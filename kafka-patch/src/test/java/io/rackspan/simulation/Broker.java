@@ -34,11 +34,14 @@ final class Broker {
     boolean stock;
     /** True during a round of its {@link WatchRounds}. */
     boolean isInRound;
+    /** True if its {@link Flusher}s wait for steps. */
+    boolean hasSlowFlushes;
 
     private final World world;
     private int process = 0;
     private boolean running = false;
     private boolean shuttingDown = false;
+    private boolean flushes = false;
     private long epoch = -1;
     private int position = 0;
     private MetadataImage image = MetadataImage.EMPTY;
@@ -77,6 +80,11 @@ final class Broker {
 
     boolean isRunning() {
         return running;
+    }
+
+    /** True if the topic is flushed according to its metadata. */
+    boolean flushes() {
+        return flushes;
     }
 
     /** The number of the process that runs, for what may arrive after its end. */
@@ -236,6 +244,10 @@ final class Broker {
         cache.setImage(half.image());
         image = half.image();
         position = half.position();
+        flushes = Settings.isFlushed(image, world.sets.get(0).guarantee.promisedRacks(image));
+        if (!flushes)
+            world.sets.forEach(set -> set.budget.noteUnflushed());
+        replicas.forEach(replica -> replica.flusher.update());
     }
 
     private void publishPartitions() {

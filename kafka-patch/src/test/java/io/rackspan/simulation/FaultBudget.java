@@ -15,6 +15,7 @@ import java.util.List;
  * <li>if it was committed while the partition was protected: any number of process crashes together with data loss in
  * fewer racks than were required then, or on fewer brokers than min.insync.replicas.
  * </ul>
+ * While every broker has flushed the topic, the loss of unflushed records counts as a process crash.
  * A later change of min.insync.racks does not weaken the promise. For min.insync.replicas the lowest value since the
  * append counts. Neither minimum counts for more than the assignment can meet. A broker that was in several racks
  * counts for each.
@@ -42,6 +43,8 @@ final class FaultBudget {
         private int generation;
         private int crashed;
         private int lost;
+        private int torn;
+        private boolean isFlushed = true;
         private int[] racksOfBroker;
         private int minReplicas = Integer.MAX_VALUE;
         private int minRacks = Integer.MAX_VALUE;
@@ -91,8 +94,14 @@ final class FaultBudget {
         windows.forEach(this::note);
     }
 
+    /** A running broker does not flush the topic. */
+    void noteUnflushed() {
+        windows.forEach(window -> window.isFlushed = false);
+    }
+
     private void note(Window window) {
         for (Broker broker : world.brokers) {
+            window.isFlushed &= !broker.isRunning() || broker.flushes();
             window.racksOfBroker[broker.id - 1] |= broker.placeBit();
         }
         PartitionRegistration now = set.registration();
@@ -132,6 +141,21 @@ final class FaultBudget {
         }
     }
 
+    /** @param lostData true if unflushed records of this partition are gone */
+    void torn(int broker, boolean lostData) {
+        crashed(broker, false);
+        windows.forEach(window -> window.torn |= lostData ? 1 << broker : 0);
+    }
+
+    /** True if a record that was appended when the window was opened must survive power cuts. */
+    boolean isFlushed(Window appended) {
+        return current(appended).isFlushed;
+    }
+
+    private Window current(Window appended) {
+        return appended.generation == generation ? appended : windows.get(0);
+    }
+
     /** True if a record with these terms, appended when the window was opened, must still exist. */
     boolean covers(Window appended, Terms terms) {
         return covers(appended, terms, 0);
@@ -139,9 +163,9 @@ final class FaultBudget {
 
     /** The same if the brokers of this bit mask lost their disks now. */
     boolean covers(Window appended, Terms terms, int alsoLost) {
-        Window window = appended.generation == generation ? appended : windows.get(0);
+        Window window = current(appended);
         int replicas = Math.min(terms.replicas, window.minReplicas);
-        int lost = window.lost | alsoLost;
+        int lost = window.lost | (window.isFlushed ? 0 : window.torn) | alsoLost;
         if (lost == 0 || Integer.bitCount(window.crashed | lost) < replicas) {
             return true;
         }

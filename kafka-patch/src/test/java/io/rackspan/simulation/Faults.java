@@ -37,6 +37,10 @@ final class Faults {
         return cutPower(inRackOf(broker), choice);
     }
 
+    String cutAllPower(int choice) {
+        return cutPower(world.brokers, choice);
+    }
+
     /** A broker that was killed before loses its page cache, too; one that was shut down cleanly loses nothing. */
     private String cutPower(List<Broker> brokers, int choice) {
         List<Broker> hit = brokers.stream().filter(broker -> broker.directory.cleanEpoch() < 0).toList();
@@ -71,7 +75,7 @@ final class Faults {
 
     private static void tear(Broker broker, int choice) {
         for (HostedReplica replica : broker.replicas) {
-            replica.set.budget.crashed(broker.id, replica.disk.tear(choice));
+            replica.set.budget.torn(broker.id, replica.disk.tear(choice));
         }
     }
 

@@ -9,10 +9,12 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
 
+import io.rackspan.flush.HeldFetches;
 import io.rackspan.replication.SimulatedStream;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Map;
 
 /**
  * The connection of a fetch stream, with the real FollowerStream and LeaderStream at its ends. It takes the place of
@@ -30,6 +32,7 @@ final class FetchStream {
     private final int leaderProcess;
     private final StreamedLog log;
     private final SimulatedStream ends;
+    private final HeldFetches held;
     private final Deque<FetchRequest> requests = new ArrayDeque<>();
     private final Deque<FetchResponseData> responses = new ArrayDeque<>();
     /** The last request that the leader has received. Its offer holds for all responses. */
@@ -57,6 +60,8 @@ final class FetchStream {
         this.leaderProcess = leader.broker.process();
         this.log = new StreamedLog(world, follower, leader);
         this.ends = new SimulatedStream(new TopicIdPartition(world.controller.topicId(), follower.set.name), log);
+        this.held = new HeldFetches(() -> { }, world.time);
+        held.waitFor(follower.flusher);
     }
 
     static boolean hasStreams(Broker broker) {
@@ -116,6 +121,13 @@ final class FetchStream {
         respond(false);
     }
 
+    /** The follower has ended a flush round. */
+    void flushed() {
+        if (isOpen()) {
+            held.release();
+        }
+    }
+
     private void receiveAllAndRespond() {
         while (!requests.isEmpty()) {
             receive();
@@ -126,6 +138,9 @@ final class FetchStream {
     private void report() {
         position = backsOff ? null : follower.fetcher.position(leader.id, choice);
         ends.update(position == null ? null : position.data(world, StreamedLog.RECORD_BYTES));
+        if (position != null) {
+            held.report(Map.of(follower.set.name, position.data(world, StreamedLog.RECORD_BYTES)));
+        }
         do {
             FetchRequest request = ends.request(follower.id, follower.broker.epoch());
             if (started && world.isBroken(Rule.STREAM_RESTART)) {
@@ -133,10 +148,18 @@ final class FetchStream {
             }
             follower.relaying.offer(leader.id, request.data());
             started |= SimulatedStream.starts(request);
-            requests.add(request);
-            post("request", this::receive, this::close);
-        } while (requests.size() + waiting + responses.size() < WINDOW);
+            if (held.holdsNext()) {
+                held.hold(() -> transmit(request));
+            } else {
+                transmit(request);
+            }
+        } while (held.size() + requests.size() + waiting + responses.size() < WINDOW);
         blocked = true;
+    }
+
+    private void transmit(FetchRequest request) {
+        requests.add(request);
+        post("request", this::receive, this::close);
     }
 
     private void receive() {

@@ -77,6 +77,15 @@ final class Fetcher {
         return replica.broker.isRunning() && leader >= 0 && inFlight == null;
     }
 
+    private boolean isHeld() {
+        return replica.flusher.before(replica.set.name, offset) != null;
+    }
+
+    /** A flush round has ended. */
+    void flushed() {
+        streams.values().forEach(FetchStream::flushed);
+    }
+
     /** Fetches and gets the answer, at once. Returns true if there was one. */
     boolean fetch(int choice) {
         lastChoice = choice;
@@ -88,6 +97,8 @@ final class Fetcher {
             stream.roundTrip(choice);
             return true;
         }
+        if (isHeld())
+            return false;
         Request request = request(choice);
         Answer answer = world.broker(leader).isRunning() ? answer(request, offer()) : null;
         if (answer == null)
@@ -107,6 +118,8 @@ final class Fetcher {
             stream.send(choice);
             return true;
         }
+        if (isHeld())
+            return false;
         Request request = request(choice);
         FetchRequestData offer = offer();
         Object sent = new Object();
@@ -246,6 +259,7 @@ final class Fetcher {
             log.maybeUpdateHighWatermark(data.highWatermark());
             log.startAt(Math.min(data.logStartOffset(), log.highWatermark()));
             offset = log.logEndOffset();
+            replica.flusher.changed();
         }
         replica.set.guarantee.holds(replica);
     }
@@ -253,6 +267,7 @@ final class Fetcher {
     private void truncate(MemoryLog log, long to) {
         log.truncateTo(to);
         offset = log.logEndOffset();
+        replica.flusher.changed();
     }
 
     /** Where the logs may still be the same, given the end of the leader's last epoch that is not newer. */

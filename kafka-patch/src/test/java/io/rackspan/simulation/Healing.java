@@ -16,6 +16,7 @@ final class Healing {
     /** Repairs, and waits for no longer than a healthy cluster takes. Returns true if the cluster is complete. */
     static boolean heal(World world) {
         world.relays.repair();
+        world.brokers.forEach(broker -> Blackouts.setSlow(broker, false));
         for (Broker broker : world.brokers)
             if (broker.directory.hasFailed() && broker.isRunning())
                 broker.stop();

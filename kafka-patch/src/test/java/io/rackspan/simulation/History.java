@@ -29,6 +29,8 @@ record History(Setup setup, List<Step> steps) {
     static History random(long seed, int length, Set<Peril> perils) {
         if (perils.contains(Peril.RELAY))
             return Relays.history(seed, length);
+        if (perils.contains(Peril.BLACKOUT))
+            return Blackouts.history(seed, length);
         Random random = new Random(seed);
         Set<Peril> chosen = Swarm.some(random, perils);
         Setup setup = Setup.random(random, chosen);

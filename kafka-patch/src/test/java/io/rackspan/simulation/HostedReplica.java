@@ -20,6 +20,7 @@ final class HostedReplica {
     final ReplicaSet set;
     final Disk disk = new Disk();
     final Fetcher fetcher;
+    final Flusher flusher;
     final Relaying relaying;
     final Writes writes;
     final EndOffsets endOffsets;
@@ -35,6 +36,7 @@ final class HostedReplica {
         this.broker = broker;
         this.set = set;
         this.fetcher = new Fetcher(world, this);
+        this.flusher = new Flusher(world, this);
         this.relaying = new Relaying(world, this);
         this.writes = new Writes(world, this);
         this.endOffsets = new EndOffsets(world, this);
@@ -86,6 +88,7 @@ final class HostedReplica {
     /** The process or the log directory is gone: clients get no answer. */
     void close() {
         partition = null;
+        flusher.closed();
         fetcher.stop();
         writes.drop();
         endOffsets.drop();
@@ -97,6 +100,7 @@ final class HostedReplica {
             fetcher.stop();
             partition.delete();
             partition = null;
+            flusher.closed();
             disk.wipe();
             checkWaiting();
         }
@@ -113,6 +117,9 @@ final class HostedReplica {
                 disk.cutAtHole();
             }
             partition = new SimulatedPartition(world, this, this::checkWaiting);
+            if (world.isBroken(Rule.FLUSH_QUORUM)) {
+                partition.quorumGates().countLeaderIf((log, offset) -> true);
+            }
         }
         if (world.isBroken(Rule.STALE_METADATA)) {
             Knockout.forgetPartitionEpoch(partition);
@@ -133,6 +140,7 @@ final class HostedReplica {
         if (world.isBroken(Rule.ADDED_SERVE)) {
             partition.rackGates().assigned(List.of());
         }
+        flusher.changed();
     }
 
     void follow(PartitionRegistration registration) {
@@ -147,6 +155,7 @@ final class HostedReplica {
         if (newEpoch) {
             checkWaiting();
         }
+        flusher.changed();
     }
 
     /** The periodic check of the ISR, if it leads. */

@@ -25,6 +25,7 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 import org.apache.kafka.storage.internals.log.VerificationGuard;
 
 import io.rackspan.common.Deletion;
+import io.rackspan.durable.DurableLog;
 
 import org.objenesis.ObjenesisStd;
 import org.objenesis.instantiator.ObjectInstantiator;
@@ -52,6 +53,7 @@ final class MemoryLog extends UnifiedLog {
     private LogOffsetMetadata end;
     private LogOffsetMetadata mark;
     private LeaderEpochFileCache epochs;
+    private DurableLog durableEnd;
 
     private MemoryLog() throws IOException {
         super(0, null, null, 0, null, null, Optional.empty(), false, LogOffsetsListener.NO_OP_OFFSETS_LISTENER);
@@ -237,6 +239,15 @@ final class MemoryLog extends UnifiedLog {
     @Override
     public LeaderEpochFileCache leaderEpochCache() {
         return epochs;
+    }
+
+    void setDurable(DurableLog durable) {
+        durableEnd = durable;
+    }
+
+    @Override
+    public DurableLog durable() {
+        return durableEnd;
     }
 
     @Override

@@ -38,8 +38,10 @@ enum Peril {
     /** Retention, DeleteRecords and compaction. {@link Cleanup} adds their steps to a third of the histories. */
     CLEANUP,
     /** Selects the histories of {@link Relays} instead, which have all other perils too. Others would have too few references. */
-    RELAY;
+    RELAY,
+    /** Selects the histories of {@link Blackouts} instead, which are at level 4 and have the other perils too. */
+    BLACKOUT;
 
     /** What a cluster survives in the ordinary histories. */
-    static final Set<Peril> SURVIVED = EnumSet.complementOf(EnumSet.of(RELAY));
+    static final Set<Peril> SURVIVED = EnumSet.complementOf(EnumSet.of(RELAY, BLACKOUT));
 }

@@ -184,11 +184,14 @@ final class Promises {
     void checkCopies() {
         for (Entry entry : promised) {
             int holders = 0;
+            int flushed = 0;
             for (int id : set.registration().replicas) {
                 holders |= entry.isIn(set.on(id)) ? 1 << id : 0;
+                flushed |= entry.offset < set.on(id).disk.flushed ? 1 << id : 0;
             }
+            int copies = set.budget.isFlushed(entry.window) ? holders & flushed : holders;
             if (holders != 0 && entry.terms != null && entry.terms.isProtected()
-                    && set.budget.covers(entry.window, entry.terms, holders)) {
+                    && set.budget.covers(entry.window, entry.terms, copies)) {
                 world.violated(Violation.Kind.TOO_FEW_COPIES, describe(entry) + ": " + set.state());
             }
         }

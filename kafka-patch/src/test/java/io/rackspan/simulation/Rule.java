@@ -44,6 +44,13 @@ enum Rule {
     // of the relay
     RELAY_CHECKSUM("a follower appends the bytes of a relay only if they have the leader's checksum"),
 
+    // of flushes
+    FLUSH_HOLD("a fetch leaves only when the records that it reports are flushed"),
+    FLUSH_LIMIT("a leader confirms no record beyond its durable end"),
+    FLUSH_QUORUM("acks=min.insync.replicas waits for the leader's flush too"),
+    FLUSH_FOUND("a log counts as unflushed after a start, and when its flushes begin"),
+    FLUSH_TRUNCATED("a truncation lowers the durable end"),
+
     // of the controller
     ELIGIBLE_NUMBER("replicas that left stay eligible until the ISR has enough replicas"),
     ELIGIBLE_CLEAN("a replica that came back from an unclean shutdown is not eligible"),
@@ -119,7 +126,7 @@ enum Rule {
         PLANNED_MEMBERS, REASSIGNED_MEMBERS, SETS_REFUSED, ABANDONED_LOGS, REPORT_LEADER_EPOCH, LEDGER_TRUNCATED,
         HOLES_CUT, EMPTIED_FOLLOWER, COMPACTED_EPOCHS, PROOF_OFF_VOLUME, PROOF_OF_DEPARTURE, PINNED,
         HIGH_WATERMARK_ELIGIBLE, RAISE_REFUSED, STATIC_IMPORTED, RACK_REQUIRED, RACKS_CHECKED, EARLY_NUMBER,
-        STREAM_START);
+        STREAM_START, FLUSH_FOUND, FLUSH_TRUNCATED);
 
     final String text;
 

@@ -75,7 +75,7 @@ final class SettingChanges {
 
     String raise(int choice) {
         int from = world.controller.level();
-        if (from == 3) {
+        if (from >= 3) {
             return null;
         }
         int to = from == 2 || involvesLevel3(choice) ? 3 : from == 1 ? 2 : 1 + choice % 2;
@@ -92,7 +92,7 @@ final class SettingChanges {
         if (from == 0) {
             return null;
         }
-        int to = from == 3 && involvesLevel3(choice) ? 2 : from >= 2 && choice % 2 == 0 ? 1 : 0;
+        int to = from >= 3 && involvesLevel3(choice) ? 2 : from >= 2 && choice % 2 == 0 ? 1 : 0;
         String refusal = to > 0 ? world.controller.setLevel(to) : world.lower();
         if (to == 0) {
             world.publishAll();

@@ -34,6 +34,12 @@ record Settings(int minReplicas, int minRacks) {
         return image.features().finalizedVersions().getOrDefault(RackspanVersion.FEATURE_NAME, (short) 0);
     }
 
+    /** True if the topic is flushed, given the racks that it requires without a degrade. */
+    static boolean isFlushed(MetadataImage image, int promisedRacks) {
+        String own = image.configs().configMapForResource(TOPIC).get("flush.before.ack");
+        return level(image) >= Blackouts.LEVEL && (own == null ? promisedRacks > 1 : Boolean.parseBoolean(own));
+    }
+
     /** The cluster default of min.insync.racks. */
     static int clusterDefault(MetadataImage image) {
         return Integer.parseInt(image.configs().configMapForResource(CLUSTER_DEFAULT).getOrDefault(TopicConfig.MIN_IN_SYNC_RACKS_CONFIG, "1"));

@@ -71,7 +71,8 @@ public final class Simulate {
 
     /** The first history that violates something without this rule, and nothing with it; null if there is none. */
     static Finding find(Rule rule, long from, long to, Set<Peril> perils) {
-        Set<Peril> needed = rule == Rule.RELAY_CHECKSUM ? Set.of(Peril.RELAY) : perils;
+        Set<Peril> needed = rule == Rule.RELAY_CHECKSUM ? Set.of(Peril.RELAY)
+            : rule.name().startsWith("FLUSH_") ? Set.of(Peril.BLACKOUT) : perils;
         for (long seed = from; seed <= to; seed++) {
             History history = History.random(seed, LENGTH, needed);
             Violation violation = Simulation.play(history, Set.of(rule), null).violation();

@@ -72,6 +72,7 @@ final class SimulatedPartition extends Partition {
             throw new KafkaStorageException("the disk has failed");
         MemoryLog opened = MemoryLog.open(replica.disk, replica.set.name, id, replica.broker.newLogConfig());
         opened.updateHighWatermark(replica.disk.checkpoint);
+        replica.flusher.opened(opened);
         return opened;
     }
 

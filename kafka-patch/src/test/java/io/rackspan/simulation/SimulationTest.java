@@ -88,8 +88,10 @@ final class SimulationTest {
     @Test
     void everyLevelIsSimulated() {
         Set<Integer> levels = new HashSet<>();
-        for (long seed = 0; seed < 100; seed++)
+        for (long seed = 0; seed < 100; seed++) {
             levels.add(History.random(seed, Simulate.LENGTH, Peril.SURVIVED).setup().level());
+            levels.add(History.random(seed, Simulate.LENGTH, Set.of(Peril.BLACKOUT)).setup().level());
+        }
         assertEquals(RackspanVersion.values().length, levels.size(), levels.toString());
     }
 

@@ -31,6 +31,8 @@ record Step(Kind kind, int broker, int choice, int partition) {
         DEFAULT_RACKS(1, Peril.SETTINGS), EXPIRE(3, Peril.DEGRADE),
         RETENTION(0, Peril.CLEANUP), DELETE_RECORDS(0, Peril.CLEANUP), COMPACT(0, Peril.CLEANUP),
         SWITCH_RELAY(0, Peril.RELAY), RELAY_FAULT(0, Peril.RELAY),
+        SLOW_FLUSHES(0, Peril.BLACKOUT), FLUSH_ROUND(0, Peril.BLACKOUT), SWITCH_FLUSHES(0, Peril.BLACKOUT),
+        BLACKOUT(0, Peril.BLACKOUT),
         SNAPSHOT(0, Peril.NEW_DISK), ROLL_BACK(0, Peril.NEW_DISK),
         STALL(8, null, 3), WATCH(6, null, 3);
 

@@ -87,6 +87,7 @@ final class Writes {
                 (stays ? preempted : waiting).add(request);
             moveHighWatermark();
             check();
+            replica.flusher.changed();
             return "at offset " + info.firstOffset() + (waiting.contains(request) ? ", waits" : preempted.contains(request) ? ", its thread is preempted" : "");
         } catch (ApiException e) {
             if (waiter != null)
