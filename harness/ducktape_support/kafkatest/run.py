@@ -37,13 +37,19 @@ def run(paths: Sequence[str], folder: Path, globals_: Mapping[str, Any], options
     base = base_of(build)
     first = run_suite(paths, folder / FIRST_RUN, globals_, progress, options=options)
     failed = list(dict.fromkeys(outcome.symbol for outcome in first.failed))
+    notes = left_out(first.folder)
 
     def repeated(name: str, on: Distribution | None) -> list[TestOutcome]:
         if not failed or on is None:
             return []
         progress.note(f"repeating {len(failed)} failed tests on {on.version}, one at a time")
         more = {**globals_, "distribution": str(on.home), settings.key(settings.PARALLEL): 1}
-        return list(run_suite(failed, folder / name, more, progress, options=replace(options, repeat=1)).outcomes)
+        try:
+            return list(run_suite(failed, folder / name, more, progress, options=replace(options, repeat=1)).outcomes)
+        except RackspanError as e:  # The results of the first run still count.
+            notes.append(f"Failures were not repeated on {on.version}: {e.brief}")
+            progress.note(notes[-1])
+            return []
 
     again, on_base = [*first.outcomes, *repeated("again", build)], repeated("base", base)
     tests = [
@@ -52,7 +58,6 @@ def run(paths: Sequence[str], folder: Path, globals_: Mapping[str, Any], options
     ]
     cases = [*(test.case() for test in tests), *first.cases()[len(tests) :]]
     write_aside(first.folder / "report.xml", as_xml({"system tests": cases}))
-    notes = left_out(first.folder)
     if first.code and not failed:
         notes.append(f"ducktape ended early; see {first.folder.parent / 'ducktape.log'}")
     page.write(folder / PAGE, tests, build.version, base.version if base else None, notes)

@@ -67,6 +67,10 @@ def _build(settings: dict[str, Any]) -> None:
         _replace(empty)
         for entry in {empty / path.relative_to(empty).parts[0] for path in used if empty in path.parents}:
             _show(entry, used, own)
+    # An overlay cannot change a file below a folder of another user, so the test's folder then gets one of its own.
+    here = Path(settings["current"])
+    if any(folder.stat().st_uid or folder.stat().st_gid for folder in here.parents[:-2]) and _inside(here).is_dir():
+        _overlay(here, _inside(here))
     for target, source in own.items():
         _inside(target).mkdir(parents=True, exist_ok=True)
         if not _overlay(source, _inside(target)):

@@ -105,6 +105,7 @@ class Fleet:
         settings = {
             "own": {target: str(source) for target, source in own.items()},
             "used": sorted(map(str, _used() | layout.linked(own.values()))),
+            "current": str(Path.cwd()),
             "hidden": str(self._folder[0].parent),
             "files": {
                 "/etc/hosts": "".join(f"{address} {host}\n" for host, address in hosts.items()),
