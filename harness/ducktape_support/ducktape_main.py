@@ -53,7 +53,8 @@ class SideBySide(runner.TestRunner):  # type: ignore[misc]  # ducktape has no ty
         self._sharing = {test.test_id for test in tests if admission.may_share(test)}
         if self._sharing:
             given = session.globals.get(settings.key(settings.PARALLEL))
-            self.max_parallel, self._room = (given, sys.maxsize) if given else (sys.maxsize, admission.capacity())
+            self.max_parallel: int = given or sys.maxsize
+            self._room = sys.maxsize if given else admission.capacity()
             self._first_free, self.scheduler.peek = self.scheduler.peek, self._next
 
     def _next(self) -> Any:

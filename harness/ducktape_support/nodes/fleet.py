@@ -128,7 +128,7 @@ FLEET = Fleet()
 def _used() -> set[Path]:
     """The folders that a test's commands are likely to name."""
     listed = (os.environ.get(name, "") for name in ("PATH", "JAVA_HOME", "HOME"))
-    paths = [Path.cwd(), project_root(), state_home(), sys.prefix, sys.base_prefix, *sys.path]
+    paths: list[str | Path] = [Path.cwd(), project_root(), state_home(), sys.prefix, sys.base_prefix, *sys.path]
     paths += [entry for value in listed for entry in value.split(os.pathsep) if entry]
     return {form for path in paths for form in (Path(path).absolute(), Path(os.path.realpath(path)))}
 

@@ -64,7 +64,7 @@ class Sandbox:
         """An open file of the node's network."""
         return self._namespaces["net"]
 
-    def start(self, command: str, **streams: Any) -> subprocess.Popen[bytes]:
+    def start(self, command: str, stdout: Any, stderr: Any, stdin: Any = subprocess.DEVNULL) -> subprocess.Popen[bytes]:
         """Starts a shell command on the node. Raises RackspanError if the node has ended."""
         namespaces = dict(self._namespaces)
         if not namespaces:
@@ -74,7 +74,9 @@ class Sandbox:
         script = f"exec {closed}; cd {shlex.quote(HOME)} || exit\n{command}"
         return subprocess.Popen(
             ["nsenter", *enter, "--preserve-credentials", "--", *_LIMITED, "--", "/bin/bash", "-c", script],
-            **{"stdin": subprocess.DEVNULL} | streams,
+            stdin=stdin,
+            stdout=stdout,
+            stderr=stderr,
             env=self._environment,
             pass_fds=tuple(namespaces.values()),
             start_new_session=True,
