@@ -34,6 +34,9 @@ _REJECTED: dict[_Path, str] = {
 _REJECTED_IN_MODE: dict[_Path, str] = {
     ("distribution",): _AS_IT_IS,
     ("level",): _AS_IT_IS,
+    ("jvm_options",): _AS_IT_IS,
+    ("tls",): "the security settings for an existing cluster come from --command-config",
+    ("transaction_records",): "no transactional ids are left on an existing cluster",
     ("broker",): "the broker settings of an existing cluster are not changed",
     ("background", "swaps"): _NO_LOGS,
 }
@@ -75,11 +78,13 @@ class ExistingWorkload(Workload):
         places: dict[_Path, Iterable[str]] = {("load",): self.load.settings}
         places |= {("search",): self.search.settings} if self.search else {}
         places |= {("modes", number): mode.settings for number, mode in enumerate(self.modes)}
+        places = {(*path, "settings"): settings for path, settings in places.items()}
+        places |= {("modes", number, "consumer"): mode.consumer for number, mode in enumerate(self.modes)}
         for path, settings in places.items():
             for name in settings:
                 if kafka_settings.types("producer").get(name) == "password":
                     cause = "the report shows the workload; put secrets into the file of --command-config"
-                    raise InvalidValue((*path, "settings", name), cause)
+                    raise InvalidValue((*path, name), cause)
         return self
 
 
@@ -97,5 +102,5 @@ def _is_set(data: object, path: _Path) -> bool:
     """Returns True if the path has a value that is neither null nor a switch that is off."""
     for key in path:
         data = data.get(key) if isinstance(data, dict) else None
-    is_off = path[-1] in ("oracle", "swaps") and BOOLEANS.get(str(data).lower()) is False
+    is_off = path[-1] in ("oracle", "swaps", "tls") and BOOLEANS.get(str(data).lower()) is False
     return data is not None and not is_off

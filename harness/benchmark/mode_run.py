@@ -19,6 +19,7 @@ from harness.benchmark.modes import Mode
 from harness.benchmark.traffic import Traffic
 from harness.benchmark.tuner import Tuner
 from harness.benchmark.workload import Workload
+from harness.cluster import security
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.errors import RackspanError
 from harness.common.jvm_flags import QUICK
@@ -26,11 +27,15 @@ from harness.load.client import LoadClient, wait_answered, wait_consumed
 from harness.load.command import Produce
 from harness.load.load_clients import LoadClients, priority
 from harness.recording import electable_sets
+from harness.spec.cluster_spec import ClusterSpec
+from harness.spec.topology import SECURE_PORT
 
 _JVM = {"quick": QUICK, "full": ("-XX:+UseSerialGC",)}
 _HEAP_MIB, _RAMP_HEAP_MIB = 256, 640  # beyond what a mode can do, producers' buffers are full
 _FETCHED_MIB, _CLIENT_MIB = 256, 2  # heap for the backlog of all consumers, and for each client
 _READY_S, _READY_S_PER_CLIENT = 30, 0.5
+_USER = "bench"
+_PAUSED_S = 120  # a producer notices a pause only when its transaction has begun or ended
 _HERE = ("local", "netns")  # backends whose processes are those of this machine
 
 
@@ -53,7 +58,7 @@ class ModeClients:
     def pause(self) -> None:
         """Lets its clients send no more."""
         for client in self.clients:
-            client.pause()
+            client.pause(_PAUSED_S if self.mode.transaction_records else 10)
 
     def wait_answered(self) -> None:
         """Waits until the paused clients have all their answers: the next mode must not share with their backlog."""
@@ -136,6 +141,15 @@ def current_leaders(mode_runs: Sequence[ModeRun]) -> dict[str, list[int]]:
     return leaders
 
 
+def for_mode(spec: ClusterSpec, mode: Mode) -> ClusterSpec:
+    """The spec with the JVM options of the mode, and with a user who may do everything if the mode has TLS."""
+    changes: dict[str, Any] = {"jvm_options": (*spec.jvm_options, *mode.jvm_options)}
+    if mode.tls:
+        changes["users"] = tuple(dict.fromkeys((*spec.users, _USER)))
+        changes["settings"] = {"allow.everyone.if.no.acl.found": "true"} | spec.settings
+    return spec.model_copy(update=changes)
+
+
 def start_mode(
     workload: Workload, mode: Mode, cluster: KafkaCluster, load: LoadClients, seed: int, tuner: Tuner | None = None
 ) -> ModeRun:
@@ -166,11 +180,19 @@ def start_mode(
     jvm = client_jvm(workload, cluster.state.spec.jvm)
     client = Client(cluster.name, client_library(workload, mode))
     options: dict[str, Any] = {"jvm": jvm, "nice": priority(), "beside": leader, "jars": client.jars}
+
+    def wanted(of: Mode) -> list[Produce]:
+        if not of.tls:
+            return producers(workload, of, bootstrap, seed)
+        secure = ",".join(f"{n.address}:{SECURE_PORT}" for n in cluster.plan.brokers if n.id not in broken)
+        file = security.client_file(cluster.folder, _USER)
+        return [replace(produce, command_config=file) for produce in producers(workload, of, secure, seed)]
+
     if tuner and mode.tuned:
         cluster.wait_in_sync()
         start = partial(load.unrecorded, cluster=client, **options)
-        mode = tuner.tuned(mode, producers(workload, mode, bootstrap, seed)[0], start)
-    clients = tuple(load.start(produce, client, **options) for produce in producers(workload, mode, bootstrap, seed))
+        mode = tuner.tuned(mode, wanted(mode)[0], start)
+    clients = tuple(load.start(produce, client, **options) for produce in wanted(mode))
     return ModeRun(mode, cluster, topics, clients, min(map(len, replicas)), tuple(workload.topics_of(mode)))
 
 
@@ -213,6 +235,8 @@ def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list
         histogram=workload.record == "histogram",
         consume=workload.consume,
         properties=buffer | workload.load.settings | mode.settings,
+        transaction_records=mode.transaction_records,
+        consumer_properties=({"isolation.level": "read_committed"} if mode.transaction_records else {}) | mode.consumer,
         compressibility=workload.load.compressibility,
         payload_file=Path(workload.load.payload_file) if workload.load.payload_file else None,
         keys=workload.key_distribution,
@@ -228,7 +252,8 @@ def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list
     name, topic = f"{mode.name}-background", mode.topics[-1]
     # Another seed: with the same one both would draw their gaps from the same numbers.
     count = 1 if mode.background.own_topic else workload.topic.count
+    plain = replace(measured, transaction_records=None)
     return [
         measured,
-        replace(measured, producer=name, topic=topic, topic_count=count, acks=acks, rate=rate, seed=seed + 1),
+        replace(plain, producer=name, topic=topic, topic_count=count, acks=acks, rate=rate, seed=seed + 1),
     ]

@@ -4,21 +4,27 @@ from __future__ import annotations
 
 from typing import Annotated, Literal
 
-from pydantic import AfterValidator, Field
+from pydantic import AfterValidator, BeforeValidator, Field
 
 from harness.common.errors import RackspanError
 from harness.distribution.locate import KINDS, find
 from harness.distribution.published import is_version
 from harness.input_files.errors import InvalidValue, unknown
 from harness.input_files.models import Strict
-from harness.spec.cluster_spec import DistributionName, NodeSettings
+from harness.input_files.values import as_text
+from harness.spec.cluster_spec import DistributionName, JvmOption, NodeSettings
 from harness.spec.kafka_settings import ProducerSettings, TopicSettings, reject_on_stock
 
 Role = Literal["candidate", "baseline", "control", "least", "stock", "stock-control", "unaffected", "other"]
-ClusterKey = tuple[str, int | None, tuple[tuple[str, str], ...]]  # distribution, level, broker settings
+# Distribution, level, broker settings, JVM options, TLS.
+ClusterKey = tuple[str, int | None, tuple[tuple[str, str], ...], tuple[str, ...], bool]
 QUORUM = "min.insync.replicas"
 _ACKS = {"0": "0", "1": "1", "all": "all", "-1": "all", QUORUM: QUORUM, "-2": QUORUM}
 _SET_BY_BENCHMARK = ("bootstrap.servers", "key.serializer", "value.serializer")
+_SET_FOR_CONSUMERS = frozenset(
+    {"bootstrap.servers", "key.deserializer", "value.deserializer", "client.id", "group.id", "group.instance.id"}
+    | {"enable.auto.commit", "auto.offset.reset"}
+)
 
 
 def kind_of(distribution: str) -> str:
@@ -43,12 +49,21 @@ def _reject_own(settings: dict[str, str]) -> dict[str, str]:
         if name == "acks":
             raise InvalidValue([name], "set `acks` as a key of each mode")
         if name == "transactional.id":
-            raise InvalidValue([name], "the benchmark does not write in transactions")
+            raise InvalidValue([name], "set `transaction_records` as a key of the mode")
         if name in _SET_BY_BENCHMARK:
             raise InvalidValue([name], "the benchmark sets this itself")
     return settings
 
 
+def _reject_own_of_consumers(settings: dict[str, str]) -> dict[str, str]:
+    for name in sorted(_SET_FOR_CONSUMERS & settings.keys()):
+        raise InvalidValue([name], "the benchmark sets this itself")
+    return settings
+
+
+ConsumerSettings = Annotated[
+    dict[str, Annotated[str, BeforeValidator(as_text)]], AfterValidator(_reject_own_of_consumers)
+]
 Acks = Annotated[str, AfterValidator(_acks)]
 LoadSettings = Annotated[ProducerSettings, AfterValidator(_reject_own)]
 
@@ -86,6 +101,10 @@ class Mode(Strict):
     topic: TopicSettings = Field(default_factory=dict, description="settings of its topic, over the workload's")
     broker: NodeSettings = Field(default_factory=dict, description="settings of its brokers, over the cluster's")
     settings: LoadSettings = Field(default_factory=dict, description="settings of its producers, over the load's")
+    consumer: ConsumerSettings = Field(default_factory=dict, description="settings of its consumers")
+    transaction_records: int | None = Field(None, ge=1, le=1_000_000, description="records in each transaction")
+    tls: bool = Field(False, description="its clients connect over SASL_SSL, to brokers with an authorizer")
+    jvm_options: tuple[JvmOption, ...] = Field((), description="options of its brokers' JVMs, after the cluster's")
     tuned: bool = Field(False, description="its producers also get the best settings of the workload's `search`")
     background: Background | None = None
 
@@ -123,7 +142,7 @@ class Mode(Strict):
     @property
     def cluster_key(self) -> ClusterKey:
         """Modes with the same key share a cluster."""
-        return self.distribution, self.level, tuple(sorted(self.broker.items()))
+        return self.distribution, self.level, tuple(sorted(self.broker.items())), self.jvm_options, self.tls
 
     @property
     def topics(self) -> tuple[str, ...]:
@@ -140,6 +159,10 @@ class Mode(Strict):
     def shown(self) -> str:
         """Name of the mode in reports."""
         level = [] if self.level is None else [f"level {self.level}"]
-        settings = [f"{k}={v}" for own in (self.topic, self.broker, self.settings) for k, v in own.items()]
+        settings = [
+            f"{k}={v}" for own in (self.topic, self.broker, self.settings, self.consumer) for k, v in own.items()
+        ]
+        settings += [*self.jvm_options, "TLS" if self.tls else ""]
+        settings += [f"transactions of {self.transaction_records}" if self.transaction_records else ""]
         parts = [self.distribution, *level, f"acks={self.acks}", *settings, "tuned" if self.tuned else ""]
         return self.label or " ".join(filter(None, parts))

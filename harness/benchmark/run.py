@@ -15,7 +15,7 @@ from harness.benchmark.calm import wait_until_calm
 from harness.benchmark.client_library import client_library
 from harness.benchmark.earlier_runs import earlier_runs
 from harness.benchmark.leader_moves import LeaderMoves
-from harness.benchmark.mode_run import ModeClients, ModeRun, consumed_by_groups, current_leaders, start_mode
+from harness.benchmark.mode_run import ModeClients, ModeRun, consumed_by_groups, current_leaders, for_mode, start_mode
 from harness.benchmark.modes import ClusterKey, Mode
 from harness.benchmark.plan import fault_first, planned, take_turns, warmups
 from harness.benchmark.profiling import profile
@@ -68,8 +68,8 @@ def run_bench(
     progress = progress or Progress()
     for version in filter(published.is_version, workload.distributions):
         published.assemble(version, progress)
-    kinds = list(dict.fromkeys(m.cluster_key for m in workload.modes))
-    specs = {kind: cluster_spec(workload, *kind[:2], number, dict(kind[2])) for number, kind in enumerate(kinds)}
+    kinds = enumerate({mode.cluster_key: mode for mode in workload.modes}.values())
+    specs = {m.cluster_key: for_mode(cluster_spec(workload, *m.cluster, number, m.broker), m) for number, m in kinds}
     turned_off = {name: value for mode in workload.modes for name, value in _turned_off(workload, mode).items()}
     named = ", ".join(f"{name}={value}" for name, value in turned_off.items())
     warnings = [_TURNED_OFF.format(named)] if turned_off else []

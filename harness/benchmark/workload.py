@@ -166,6 +166,17 @@ class Workload(Strict):
         return self
 
     @model_validator(mode="after")
+    def _clients_fit(self) -> Workload:
+        for number, mode in enumerate(self.modes):
+            if mode.consumer and not self.consume:
+                raise InvalidValue(["modes", number, "consumer"], "nothing is consumed; set `consume` or `consumers`")
+            has_one_producer = self.topic.count == self.load.connections == 1
+            if mode.transaction_records and (mode.acks in ("0", "1") or not has_one_producer):
+                cause = "transactions need one topic, one connection, and an acks value that waits for followers"
+                raise InvalidValue(["modes", number, "transaction_records"], cause)
+        return self
+
+    @model_validator(mode="after")
     def _size_fits(self) -> Workload:
         if self.consumers and not self.consume:
             raise InvalidValue(["consume"], "`consumers` needs it; remove one of the two")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -15,6 +16,7 @@ FULL = ("-XX:+UseG1GC", "-XX:MaxGCPauseMillis=20", "-XX:InitiatingHeapOccupancyP
 # The serial collector has no pause goal. With a large young generation on shared cores, it pauses a follower until that
 # leaves the ISR. Huge pages save page faults, and a kernel without them causes only a warning in the console log.
 _QUICK_NODE = ("-Xmn32m", "-XX:+UseTransparentHugePages")
+_COLLECTOR = re.compile(r"-XX:\+Use\w+GC")
 NO_JMX = "-Djava.awt.headless=true"  # in place of the JMX agent, which scripts start where no option is set
 
 
@@ -22,12 +24,14 @@ NO_JMX = "-Djava.awt.headless=true"  # in place of the JMX agent, which scripts 
 class JvmOptions:
     """Options of the JVMs of a cluster.
 
-    `archive`: AppCDS archive (see class_archive.py); `agent`: jar and rules of the JMX exporter.
+    `archive`: AppCDS archive (see class_archive.py); `agent`: jar and rules of the JMX exporter. `of_brokers`: the
+    user's options, which take precedence.
     """
 
     mode: Literal["quick", "full"]
     archive: str | None = None
     agent: tuple[str, str] | None = None
+    of_brokers: tuple[str, ...] = ()
 
     def flags(self) -> list[str]:
         """Performance flags: `quick` starts fast and suffices for function tests; `full` is for numbers."""
@@ -49,8 +53,11 @@ class JvmOptions:
             jar, rules = self.agent
             agent = f"-javaagent:{jar}={node.address}:{node.metrics_port}:{rules}"
         flags = [*self.flags(), *(_QUICK_NODE if self.mode == "quick" else ())]
+        own = self.of_brokers if node.role == "broker" else ()
+        if any(map(_COLLECTOR.fullmatch, own)):  # a JVM does not start with two collectors
+            flags = [flag for flag in flags if not _COLLECTOR.fullmatch(flag)]
         # Tests read only the current log files, so these must not roll by size.
-        return option_variables(flags, [agent, "-Dkafka.logs.file.size=1024GB"]) | {
+        return option_variables(flags, [agent, "-Dkafka.logs.file.size=1024GB", *own]) | {
             "KAFKA_HEAP_OPTS": f"-Xms{node.heap} -Xmx{node.heap}",
             "KAFKA_JMX_OPTS": NO_JMX,
             "EXTRA_ARGS": "-name kafkaServer",  # no log of garbage collections

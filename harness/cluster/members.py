@@ -179,7 +179,7 @@ class Members:
             agent = agent_of(own, placed) if spec.metrics else None
             # the archive holds for a distribution where it was made
             archive = class_archive.archive_for(own, self.progress) if placed == own else None
-            self._jvms[placed.home] = JvmOptions(spec.jvm, archive, agent)
+            self._jvms[placed.home] = JvmOptions(spec.jvm, archive, agent, spec.jvm_options)
         return self._jvms[placed.home]
 
     def _node_status(self, n: KafkaNode) -> NodeStatus:

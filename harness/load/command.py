@@ -105,6 +105,7 @@ class Produce:
     topic_count: int = 1
     groups: int | None = None
     members: int | None = None
+    consumer_properties: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def topics(self) -> tuple[str, ...]:
@@ -161,7 +162,8 @@ class Produce:
             "groups": self.groups,
             "members": self.members,
         }
-        return ["produce", *_flags(options), *_properties(self.properties)]
+        of_consumers = _properties(self.consumer_properties, "--consumer-property")
+        return ["produce", *_flags(options), *_properties(self.properties), *of_consumers]
 
 
 @dataclass(frozen=True)
@@ -267,5 +269,5 @@ def _flags(options: Mapping[str, object | None]) -> list[str]:
     return [text for name, value in options.items() if value is not None for text in (f"--{name}", str(value))]
 
 
-def _properties(properties: Mapping[str, str]) -> list[str]:
-    return [text for key, value in properties.items() for text in ("--property", f"{key}={value}")]
+def _properties(properties: Mapping[str, str], option: str = "--property") -> list[str]:
+    return [text for key, value in properties.items() for text in (option, f"{key}={value}")]

@@ -115,6 +115,12 @@ def _rack(rack: str) -> str:
     return rack
 
 
+def _jvm_option(option: str) -> str:
+    if not option.startswith("-"):
+        raise ValueError(f"expected one option that starts with '-', such as -XX:+UseZGC, not {quoted(option)}")
+    return option
+
+
 def _distribution(name: str) -> str:
     if name.lower() in ("rackspan", "stock") and not Path(name).exists():
         return name.lower()
@@ -124,6 +130,7 @@ def _distribution(name: str) -> str:
 Name = Annotated[str, AfterValidator(_name), Field(json_schema_extra={"pattern": f"^{NAME}$"})]
 HeapSize = Annotated[str, BeforeValidator(_heap)]
 DistributionName = Annotated[str, AfterValidator(_distribution)]
+JvmOption = Annotated[str, AfterValidator(_jvm_option)]
 NodeSettings = Annotated[BrokerSettings, AfterValidator(_reject_own)]
 
 
@@ -185,6 +192,7 @@ class ClusterSpec(Strict):
     jvm: Literal["quick", "full"] = Field(
         "quick", description="quick: fast start, first compiler only; full: all of it"
     )
+    jvm_options: tuple[JvmOption, ...] = Field((), description="further options of the brokers' JVMs")
     metrics: bool = Field(True, description="run the JMX exporter in every node")
     settings: NodeSettings = Field(default_factory=dict, description="server.properties of every node")
     broker: NodeSettings = Field(default_factory=dict, description="server.properties of the brokers")

@@ -38,7 +38,7 @@ def checked(change: dict[str, Any], mode: dict[str, Any]) -> workload.Workload:
         ({}, {"background": {"rate": 1, "swaps": "yes"}}, "modes.1.background.swaps: the logs"),
         ({}, {"settings": {"ssl.key.password": "hunter2"}}, "modes.1.settings.ssl.key.password: the report shows"),
         ({"load": {"rate": 1, "settings": {"sasl.jaas.config": "hunter2"}}}, {}, "load.settings.sasl.jaas.config: the"),
-        ({}, {"settings": {"transactional.id": "t"}}, "does not write in transactions"),
+        ({}, {"settings": {"transactional.id": "t"}}, "set `transaction_records`"),
     ],
 )
 def test_what_cannot_be_honoured_is_rejected(change: dict[str, Any], mode: dict[str, Any], error: str) -> None:

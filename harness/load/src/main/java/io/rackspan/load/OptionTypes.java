@@ -72,8 +72,12 @@ final class OptionTypes {
     }
 
     static Map<String, String> properties(Namespace options) {
+        return properties(options, "property");
+    }
+
+    static Map<String, String> properties(Namespace options, String option) {
         Map<String, String> properties = new LinkedHashMap<>();
-        List<String> given = options.getList("property");
+        List<String> given = options.getList(option);
         for (String property : given == null ? List.<String>of() : given) {
             int equals = property.indexOf('=');
             properties.put(property.substring(0, equals), property.substring(equals + 1));

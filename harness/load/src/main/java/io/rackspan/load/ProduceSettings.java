@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.load;
 
+import net.sourceforge.argparse4j.impl.Arguments;
 import net.sourceforge.argparse4j.inf.ArgumentParser;
 import net.sourceforge.argparse4j.inf.ArgumentParserException;
 import net.sourceforge.argparse4j.inf.Namespace;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 
 /** Settings of one producing run. Times are seconds unless the name says otherwise. */
@@ -17,7 +20,8 @@ record ProduceSettings(String producer, List<String> topics, Path out, Path stop
                        boolean poisson, long seed, int size, int connections, boolean closedLoop, String spread, double readySeconds,
                        double closeSeconds, boolean control, boolean startPaused, boolean histogram, boolean consume,
                        int transactionRecords, int abortEvery, Properties kafka, CommandConfig commandConfig,
-                       Keys keys, Values values, String consumeFrom, int groups, int members) {
+                       Keys keys, Values values, String consumeFrom, int groups, int members,
+                       Map<String, String> consumerProperties) {
 
     static final int MAX_PRODUCER_NAME = 31;
     private static final int MAX_CONNECTIONS = 100;
@@ -89,6 +93,9 @@ record ProduceSettings(String producer, List<String> topics, Path out, Path stop
             .help("Consume each topic in this process with so many consumer groups.");
         parser.addArgument("--members").type(OptionTypes.integer(MAX_CONSUMERS)).setDefault(1).metavar("N")
             .help("Consumers of each group.");
+        parser.addArgument("--consumer-property").action(Arguments.append()).metavar("KEY=VALUE")
+            .type(OptionTypes.matching("(?s)[^=]+=.*", "it as KEY=VALUE"))
+            .help("A setting of the consumers in this process; may be repeated.");
         parser.addArgument("--consume-from").metavar("TOPIC")
             .help("Consume the committed copies that another job writes to this topic, which has as many partitions.");
     }
@@ -136,7 +143,8 @@ record ProduceSettings(String producer, List<String> topics, Path out, Path stop
                 || options.get("groups") != null,
             orZero(options.getInt("transaction_records")), orZero(options.getInt("abort_every")), kafka(options, file), file,
             new Keys(options), new Values(options), options.getString("consume_from"),
-            orZero(options.getInt("groups")), options.getInt("members"));
+            orZero(options.getInt("groups")), options.getInt("members"),
+            OptionTypes.properties(options, "consumer_property"));
         settings.checkTopicsAndGroups(parser);
         int least = Payload.minimumSize(settings.producer);
         if (settings.size < least) {
@@ -166,6 +174,12 @@ record ProduceSettings(String producer, List<String> topics, Path out, Path stop
         if (topics.size() > 1 && (transactionRecords > 0 || consumeFrom != null)) {
             throw new ArgumentParserException("argument --topic: observed " + topics.size() + " topics;"
                 + " --transaction-records and --consume-from need a single one", parser);
+        }
+        for (String name : consumerProperties.keySet()) {
+            if (!ConsumerConfig.configNames().contains(name)) {
+                throw new ArgumentParserException("argument --consumer-property: observed " + name
+                    + ", which this client's consumer does not know", parser);
+            }
         }
         if (members > 1 && groups == 0) {
             throw new ArgumentParserException("argument --members: observed without --groups", parser);

@@ -124,6 +124,7 @@ final class Tail implements AutoCloseable {
         if (settings.consumeFrom() != null) {
             p.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
         }
+        p.putAll(settings.consumerProperties());
         return p;
     }
 
