@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import Literal
 
 import typer
 
-from harness.benchmark.workload import Workload
+from harness.benchmark.workload import Workload, document
 from harness.cli import report
 from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import BUILD, install
@@ -19,6 +19,7 @@ from harness.common.errors import Exit, usage_error
 from harness.distribution.build import build as build_all
 from harness.distribution.locate import KINDS, find
 from harness.judge.check import Build
+from harness.judge.own_workload import own_benchmarks
 from harness.judge.run import judge
 from harness.judge.speed import benchmarks
 
@@ -32,6 +33,7 @@ def judge_build(
     with_lengths: Callable[[Workload], Workload],
     to: Path,
     results: Path,
+    own_files: Sequence[str] = (),
 ) -> None:
     """Prints the verdict and the path of the page, and exits with the code of the verdict. Raises RackspanError."""
     against = against or (name if name in KINDS else find(name).kind)
@@ -43,6 +45,8 @@ def judge_build(
             observed=f"both sides are {homes[0]}",
             do="name a build of `rackspan build --patches`, or choose the other side with --against",
         )
+    for file in own_files:
+        document(file)
     report.check_folder(to)
     junit_report.start(results)
     progress = ConsoleProgress()
@@ -52,7 +56,9 @@ def judge_build(
     if build.label == base.label:
         build = replace(build, label=build.home)
     progress.note(f"judging {build.distribution.version} against {base.distribution.version}")
-    workloads = [with_lengths(each) for each in benchmarks(build, base, jvm)]
+    usual = benchmarks(build, base, jvm)
+    own = own_benchmarks(own_files, usual[0], build.distribution.digest[:8])
+    workloads = [with_lengths(each) for each in (*usual, *own)]
     folders, suites = judge(build, base, workloads, report.runs_folder(), results, progress)
     junit_report.write(results, suites | junit_report.UNFINISHED)
     page = report.write(folders, to, progress)

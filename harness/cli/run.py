@@ -24,7 +24,7 @@ from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import BUILD, NETWORKS, install
 from harness.cli.test import report_failures
 from harness.common import junit_report
-from harness.common.errors import Exit
+from harness.common.errors import Exit, usage_error
 from harness.common.paths import output_root
 from harness.common.progress import Progress
 from harness.distribution.build import build
@@ -155,6 +155,15 @@ def run(
             show_default="the build that it was made from",
         ),
     ] = None,
+    workloads: Annotated[
+        list[str] | None,
+        typer.Option(
+            "--workload",
+            metavar="FILE",
+            help="Also compare the speed of --distribution under each mode of this workload. Can be repeated.",
+            show_default="none",
+        ),
+    ] = None,
 ) -> None:
     """Build, run the outage tests and the latency comparisons on real clusters, and write the report."""
     to = to or output_root() / "build" / "report"
@@ -163,8 +172,11 @@ def run(
     if distribution != "rackspan" or against is not None:
         from harness.cli.judge import judge_build  # as in `compare`
 
-        judge_build(distribution, against, jvm or "quick", with_lengths, to, folder)
+        judge_build(distribution, against, jvm or "quick", with_lengths, to, folder, workloads or [])
         return
+    if workloads:
+        do = "add --distribution, or measure the workload with `rackspan bench`"
+        raise usage_error("--workload needs a build to judge", observed="no --distribution", do=do)
 
     from harness.benchmark.outage import THREE_RACKS, Stretches, run_outage  # as in `compare`
     from harness.benchmark.site_loss import run_site_loss

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
@@ -28,7 +29,7 @@ def judged(parts: Sequence[Row]) -> Row | None:
     checks = [*spec["checks"], *(check for data in benchmarks for check in _failed_records(data))]
     if all(check["state"] in (PASSED, "skipped") for check in checks):
         checks += _gaps(run, benchmarks)
-    measures = [row for data in benchmarks for row in build_speed.measures(data)]
+    measures = [row for data in benchmarks for row in _measures(data)]
     state, text = _verdict(spec["build"]["label"], spec["base"]["label"], checks, measures)
     return {
         "build": spec["build"],
@@ -39,6 +40,12 @@ def judged(parts: Sequence[Row]) -> Row | None:
         "method": _method(benchmarks),
         "lines": [*(line for check in checks for line in _check_lines(check)), *_measure_lines(measures)],
     }
+
+
+def _measures(data: Row) -> list[Row]:
+    """The measures of a benchmark. Those of a user's workload name it."""
+    own = re.fullmatch(r"own-\d+-(.+)", words.short_name(data["workload"]["name"]))
+    return [row | {"name": f"{row['name']} with {own[1]}"} if own else row for row in build_speed.measures(data)]
 
 
 def _failed_records(data: Row) -> Iterator[Row]:

@@ -40,3 +40,10 @@ def test_a_verdict_names_its_benchmarks_by_their_load(tmp_path: Path) -> None:
     assert made["warnings"] == ["made: a leader moved."]
     assert "## made: 100 records/s of 200 bytes\n" in summary(made)
     assert "<h2>made: 100 records/s of 200 bytes " in render.page(made)
+
+
+def test_the_measures_of_an_own_workload_name_it(tmp_path: Path) -> None:
+    part = bench_part(tmp_path, rounds=2, per_block=20)
+    part["bench"]["workload"]["name"] = "own-1-commits-0a1b2c3d"
+    measures = document.build([checks_part(tmp_path, LOAD), part], [])["build"]["measures"]
+    assert measures[0]["name"] == "median latency with commits"
