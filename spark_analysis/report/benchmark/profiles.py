@@ -48,7 +48,7 @@ def _methods(rows: Sequence[Row], totals: Mapping[str, int], records: Mapping[tu
     for row in rows:
         grouped[row["kind"], row["method"]].append(row)
     least = _LEAST_SHARE * max(_per_record(rows, totals), default=0) if rows else 0
-    found = []
+    found: list[Row] = []
     for (kind, method), mine in grouped.items():
         ours, theirs = _per_record(mine, totals)
         error = math.sqrt(sum((row["us"] / totals[row["role"]]) ** 2 / max(1, row["events"]) for row in mine))
