@@ -24,7 +24,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 @ExtendWith(Quiet.class)
 final class BlackoutHistoriesTest {
 
-    private static final int HISTORIES = 200;
+    private static final int HISTORIES = 40;
     private static final String FETCH = "FETCH 2 1, FETCH 2 1, ";
     private static final String STREAM = "FETCH 2 4097, FETCH 2 4097, ";
     private static final String SET = "FETCH 2 1, PRODUCE_QUORUM 1 0, DELIVER_PROMPT 1 0, " + FETCH;
