@@ -27,6 +27,7 @@ _COUNTS = ("Crashes", "PowerCuts", "Fencings", "Moves", "Reassignments", "LevelC
 _MODULE_KEYS = {
     "ElectableSet": {"placements", "live", *_COUNTS},
     "Recovery": {"minimums", "losses", "unclean", "late_metadata", "cleanup"},
+    "Durability": {"losses", "unclean", "late_metadata", "raised"},
     "FetchStream": set(),
 }
 
@@ -59,6 +60,7 @@ class Check:
     unclean: bool = False
     late_metadata: bool = True
     cleanup: bool = False
+    raised: bool = False
 
 
 @dataclass(frozen=True)
@@ -122,6 +124,7 @@ def _check(entry: Mapping[str, object], file: str) -> Check:
         unclean=bool(entry.get("unclean", False)),
         late_metadata=bool(entry.get("late_metadata", True)),
         cleanup=bool(entry.get("cleanup", False)),
+        raised=bool(entry.get("raised", False)),
     )
     if unknown_rules := sorted(set(made.knocked) - rules()):
         raise KpatchError(
@@ -176,7 +179,11 @@ def config(check: Check) -> str:
     values: dict[str, object] = {name: name for name in names}
     values |= {"None": "None", "Replicas": f"{{{', '.join(names)}}}", "Records": check.records, "Epochs": check.epochs}
     definitions = {"RackOf": "Racks", "Start": "First", "Knocked": "Without"}
-    if check.module == "Recovery":
+    specification = "Spec"
+    if check.module == "Durability":
+        specification = "DurableSpec"
+        values["Raised"] = str(check.raised).upper()
+    if check.module in ("Recovery", "Durability"):
         values |= {"Minimums": f"{{{', '.join(map(str, check.minimums))}}}", "Losses": check.losses}
         values["UncleanElections"] = str(check.unclean).upper()
         values["LateMetadata"] = str(check.late_metadata).upper()
@@ -188,7 +195,7 @@ def config(check: Check) -> str:
     lines = ["CONSTANTS", *(f"  {name} = {value}" for name, value in values.items())]
     lines += [f"  {name} <- {definition}" for name, definition in definitions.items()]
     # TLC cannot check a liveness property under a symmetry.
-    lines += ["SPECIFICATION FairSpec"] if check.live else ["SPECIFICATION Spec", "SYMMETRY Symmetry"]
+    lines += ["SPECIFICATION FairSpec"] if check.live else [f"SPECIFICATION {specification}", "SYMMETRY Symmetry"]
     lines += [f"INVARIANT {name}" for name in check.holds] + [f"PROPERTY {name}" for name in check.live]
     return "\n".join(lines) + "\n"
 
