@@ -19,8 +19,13 @@ topic:
 load: {rate: 1000, size: 1000, connections: 2, unanswered_kib: 2048}
 modes:
   # The same modes on both clusters: the JIT compiler makes its code for all that a broker has done.
-  - {name: all, role: baseline, acks: all, label: acks=all, topic: {min.insync.racks: 2}}
-  - {name: all-again, role: control, acks: all, label: acks=all once more, topic: {min.insync.racks: 2}}
+  # Neither flushes; flush-price.yaml measures that.
+  - name: all
+    role: baseline
+    acks: all
+    label: acks=all
+    topic: &unflushed {min.insync.racks: 2, flush.before.ack: false}
+  - {name: all-again, role: control, acks: all, label: acks=all once more, topic: *unflushed}
   - {name: stock, role: stock, distribution: stock, acks: all, label: acks=all of stock Kafka}
   - {name: stock-again, role: stock-control, distribution: stock, acks: all, label: acks=all of stock Kafka once more}
 # The second rate is beyond anybody: what is answered meanwhile is what the brokers can do.

@@ -17,6 +17,7 @@ topic:
 load: {rate: 37, size: 200}
 modes:
   - {name: all, role: baseline, acks: all, label: Rackspan, topic: {min.insync.racks: 2}}
+  - {name: no-flush, acks: all, label: Rackspan without flush, topic: {min.insync.racks: 2, flush.before.ack: false}}
   - {name: stock, role: stock, distribution: stock, acks: all, label: stock Kafka}
   - {name: stock-tuned, distribution: stock, acks: all, label: tuned stock Kafka, tuned: true}
 search:

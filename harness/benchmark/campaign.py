@@ -22,7 +22,7 @@ from harness.input_files.located import overlaid, place_of
 from harness.input_files.models import Strict
 from harness.spec.cluster_spec import Name
 
-Section = Literal["no-delay", "ordinary", "curves", "transactions", "failover", "price", "relay", "headline"]
+Section = Literal["no-delay", "ordinary", "curves", "transactions", "failover", "price", "relay", "flush", "headline"]
 
 _MOST_TRIALS = 1000  # of all parts together
 
@@ -30,9 +30,9 @@ _MOST_TRIALS = 1000  # of all parts together
 class Part(Strict):
     """One workload of a campaign, with what is different about it here, or the outage scenario."""
 
-    scenario: Literal["outage", "site-loss", "scorecard"] | None = Field(
+    scenario: Literal["outage", "site-loss", "power-cut", "scorecard"] | None = Field(
         None,
-        description="outage: measures rejected writes and when they resume; site-loss: counts lost records; "
+        description="outage: measures rejected writes and when they resume; site-loss, power-cut: count lost records; "
         "scorecard: compares ordinary loads and failovers with stock Kafka",
     )
     sections: list[Section] = Field(
@@ -84,8 +84,10 @@ class Outage:
 
     def on(self, backend: str | None) -> Outage:
         """A copy for another backend. Raises RackspanError (exit code 2) if the scenario cannot run on it."""
-        if self.name == "site-loss" and backend not in (None, "local"):
-            raise usage_error("site-loss needs the local backend", observed=f"backend {backend}", do="remove --backend")
+        if self.name in ("site-loss", "power-cut") and backend not in (None, "local"):
+            raise usage_error(
+                f"{self.name} needs the local backend", observed=f"backend {backend}", do="remove --backend"
+            )
         return self if backend is None else replace(self, backend=backend)
 
 

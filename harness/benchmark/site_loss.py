@@ -76,7 +76,7 @@ def run_site_loss(
         sides = {setup.name: pair.stock if setup.stock else pair.rackspan for setup in setups}
         loads = {name: stack.enter_context(load_clients(run, side.resident)) for name, side in sides.items()}
         with progress.step("two sites: topics created and producers started"):
-            clients = {s.name: _start(run, s, sides[s.name], loads[s.name], replicas, rate) for s in setups}
+            clients = {s.name: start_setup(run, s, sides[s.name], loads[s.name], replicas, rate) for s in setups}
         _story(run, pair, setups, clients, seconds, progress)
         with progress.step("topics read back"):
             for load in loads.values():
@@ -94,10 +94,19 @@ def run_site_loss(
     return run.path
 
 
-def _start(
-    run: RunFolder, setup: Setup, side: Side, load: LoadClients, replicas: list[list[int]], rate: float
+def start_setup(
+    run: RunFolder,
+    setup: Setup,
+    side: Side,
+    load: LoadClients,
+    replicas: list[list[int]],
+    rate: float,
+    twin: str = RACKSPAN.name,
 ) -> list[LoadClient]:
-    """Starts a producer that retries as by default, and one that shows every rejection. Both are paused."""
+    """Starts a producer that retries as by default, and one that shows every rejection. Both are paused.
+
+    `twin` is the name of the set-up that a stock one is compared with.
+    """
     cluster = side.cluster
     Topics(cluster.bootstrap).create(setup.name, replicas, **setup.settings)
     cluster.wait_in_sync()
@@ -107,7 +116,7 @@ def _start(
     described = {"topic": setup.name, "label": setup.label, "stock": setup.stock, "settings": setup.settings}
     run.event("note", "setup", "point", described | {"producers": names})
     for name in names if setup.stock else ():
-        run.event("note", EVENT, "point", {"producer": name, "compared_with": name.replace(setup.name, RACKSPAN.name)})
+        run.event("note", EVENT, "point", {"producer": name, "compared_with": name.replace(setup.name, twin)})
     return [load.start(produce, cluster) for produce in requested]
 
 
@@ -126,13 +135,13 @@ def _story(
     with progress.step(f"steady for {seconds:g} s"):
         for client in everyone:
             client.resume()
-        _wait_acknowledged(everyone)
+        wait_acknowledged(everyone)
         pause(seconds)
     with progress.step(f"{hangs} and falls out of sync"):
         run.event("fault", hangs, "begin", {"nodes": hung, "how": "pause", "label": hangs})
         in_each(clusters, lambda cluster: cluster.pause(hung))
         in_each(clusters, lambda cluster: _wait_alone(cluster, LOST_SITE))
-        _wait_acknowledged(clients[STOCK.name])
+        wait_acknowledged(clients[STOCK.name])
         pause(seconds)
     with progress.step(f"{loses}, site {HUNG_SITE} takes over"):
         run.event("fault", loses, "begin", {"nodes": lost, "how": "disk replaced", "label": loses})
@@ -146,11 +155,11 @@ def _story(
         for setup in setups:
             if setup.stock and elect_uncleanly(stock, setup.name):
                 run.event("note", "unclean-election", "point", {"topic": setup.name})
-        _wait_acknowledged(clients[STOCK.name])
+        wait_acknowledged(clients[STOCK.name])
     with progress.step(f"site {LOST_SITE} returns with empty disks"):
         run.event("fault", loses, "end", {"nodes": lost, "label": f"site {LOST_SITE} restarts"})
         in_each(clusters, lambda cluster: cluster.start(lost))
-        _wait_acknowledged(everyone)
+        wait_acknowledged(everyone)
         pause(seconds)
         for client in everyone:
             client.pause()
@@ -168,7 +177,7 @@ def _wait_alone(cluster: KafkaCluster, site: str) -> None:
     wait_for(f"only site {site} of {cluster.name} to be unfenced", probe, _WAIT_S, every=0.5)
 
 
-def _wait_acknowledged(clients: Sequence[LoadClient]) -> None:
+def wait_acknowledged(clients: Sequence[LoadClient]) -> None:
     """Waits for a new acknowledgement to each client."""
     before = [client.totals()["acked"] for client in clients]
 

@@ -247,7 +247,7 @@ def _run(
     progress: ConsoleProgress,
     target: ExistingCluster | None,
 ) -> Path:
-    from harness.benchmark import site_loss
+    from harness.benchmark import power_loss, site_loss
     from harness.benchmark.existing_cluster import run_existing
     from harness.benchmark.outage import Stretches, run_outage
     from harness.benchmark.run import run_bench  # here: every command would wait for this import
@@ -261,6 +261,13 @@ def _run(
         return run_existing(report.runs_folder(), part, target, seed=seed, campaign=campaign, progress=progress)
     if isinstance(part, Workload):
         return run_bench(report.runs_folder(), part, seed=seed, campaign=campaign, progress=progress)
+    if part.name == power_loss.NAME:
+        spec = parse(power_loss.THREE_RACKS | power_loss.real_disks() | {"distribution": part.distribution})
+        with running_pair(spec, progress) as pair:
+            seconds = part.seconds or 10
+            return power_loss.run_power_cut(
+                report.runs_folder(), pair, seconds=seconds, campaign=campaign, progress=progress
+            )
     if part.name == site_loss.NAME:
         with running_pair(parse(site_loss.TWO_SITES | {"distribution": part.distribution}), progress) as pair:
             return site_loss.run_site_loss(

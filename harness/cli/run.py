@@ -37,7 +37,7 @@ FAR_RACK, PAUSED_FOLLOWER, ONE_PRODUCER = "far-rack", "paused-follower", "one-pr
 OUTAGE_RATE = 20.0
 # Of the outage of a trial run: as many records as its page needs.
 TRIAL_RATE = 14.0
-# Seconds of each stage of the site loss.
+# Seconds of each stage of the site loss, and of the load before the power cut.
 LOSS_SECONDS = 3.0
 # As many rounds as a verdict needs, and as many records as a p99 needs.
 SHORT_ROUNDS, SHORT_SECONDS, SHORT_WARMUP = 6, 3.4, 15.0
@@ -179,6 +179,7 @@ def run(
         raise usage_error("--workload needs a build to judge", observed="no --distribution", do=do)
 
     from harness.benchmark.outage import THREE_RACKS, Stretches, run_outage  # as in `compare`
+    from harness.benchmark.power_loss import real_disks, run_power_cut
     from harness.benchmark.site_loss import run_site_loss
     from harness.benchmark.stock_twin import running_pair
 
@@ -197,7 +198,7 @@ def run(
     plan = test_stages.total(stages)
     rate = TRIAL_RATE if jvm == "quick" else OUTAGE_RATE
     # With Kafka's default timeouts, so that stock Kafka stalls for as long as it does in production.
-    spec = parse(THREE_RACKS | {"profile": "kafka-defaults"})
+    spec = parse(THREE_RACKS | {"profile": "kafka-defaults"} | real_disks())
     stretches = (
         Stretches(steady=4, refused=6, lowered=3, restored=3, warm_up=7) if block is None else Stretches(*[block] * 4)
     )
@@ -208,7 +209,8 @@ def run(
             report.runs_folder(), pair=pair, short_sessions=True, rate=rate, stretches=stretches, progress=progress
         )
         loss = run_site_loss(report.runs_folder(), pair, rate=rate, seconds=block or LOSS_SECONDS, progress=progress)
-    runs = [loss, outage, compare(report.runs_folder(), far, paused, progress)]
+        cut = run_power_cut(report.runs_folder(), pair, rate=rate, seconds=block or LOSS_SECONDS, progress=progress)
+    runs = [loss, cut, outage, compare(report.runs_folder(), far, paused, progress)]
     if beside_stock := _with_delays(report.runs_folder(), one_producer, "skipping the stock comparison", progress):
         runs.append(beside_stock)
     page = report.write(runs, to, progress)

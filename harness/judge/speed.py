@@ -6,6 +6,7 @@ from typing import Any, Literal
 
 from harness.benchmark.workload import OWN_CLIENT, Workload, checked
 from harness.judge.check import Build
+from harness.spec.rackspan_level import formatted_level
 
 # Many short blocks, so that all modes of a round meet the same disturbances. A median needs 200 records in each block,
 # and p99 needs 10,000 in all.
@@ -45,7 +46,9 @@ def benchmarks(build: Build, base: Build, jvm: Literal["quick", "full"]) -> list
     """
 
     def mode(name: str, role: str, of: Build, label: str, home: str) -> dict[str, Any]:
-        topic = {"min.insync.racks": of.min_racks} if of.min_racks else {}
+        topic: dict[str, object] = {"min.insync.racks": of.min_racks} if of.min_racks else {}
+        if build.min_racks != base.min_racks and formatted_level({}, of.distribution.patches) >= 4:
+            topic["flush.before.ack"] = False  # like the side that is built on stock Kafka
         return {"name": name, "role": role, "label": label, "distribution": home, "topic": topic}
 
     shared = {

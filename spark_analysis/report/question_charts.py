@@ -18,7 +18,7 @@ _STATES: dict[str, dict[str, Any]] = {
     REJECTED: {"label": "rejected", "facecolor": SERIES[3]},
     WAITING: {"label": "no response", "facecolor": GRID},
 }
-_BARS = {"stock": SERIES[7], "tuned": SERIES[4], "baseline": SECOND, "candidate": GOOD}
+_BARS = {"stock": SERIES[7], "tuned": SERIES[4], "no-flush": SERIES[3], "baseline": SECOND, "candidate": GOOD}
 
 
 def picture(question: dict[str, Any], width: float = NARROW) -> str:

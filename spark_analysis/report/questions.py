@@ -18,11 +18,13 @@ _NOISY = " (noisy: the machine was busy)"
 def questions(parts: Sequence[Part]) -> list[dict[str, Any]]:
     """The questions that these runs answer, each from the last run that does."""
     scenes = [part for part in parts if part["outage"]]
-    losses = [_loss(part) for part in scenes if part["outage"].get("setups")]
+    compared = [part for part in scenes if part["outage"].get("setups")]
+    losses = [_loss(part) for part in compared if part["spec"].get("scene") != "power-cut"]
+    cuts = [_power_cut(part) for part in compared if part["spec"].get("scene") == "power-cut"]
     stalls = [found for part in scenes if (found := _stall(part))]
-    if not losses and not stalls:
+    if not compared and not stalls:
         return []
-    return [*losses[-1:], *stalls[-1:], *_latency([part for part in parts if part["bench"]])]
+    return [*losses[-1:], *cuts[-1:], *stalls[-1:], *_latency([part for part in parts if part["bench"]])]
 
 
 def _loss(part: Part) -> dict[str, Any]:
@@ -33,16 +35,31 @@ def _loss(part: Part) -> dict[str, Any]:
     )
     if any(row["unclean_election"] for row in setups):
         note += " Stock Kafka needed an unclean election to continue."
+    situation = "one site fell out of sync and the other lost its disks"
+    return _of_setups(part, situation) | {"id": "loss", "question": "What was lost?", "note": note}
+
+
+def _power_cut(part: Part) -> dict[str, Any]:
+    file_system = part["spec"]["cluster"]["disks"]["file_system"]
+    note = "Rackspan flushes before it acknowledges, and stock Kafka by default does not. "
+    if file_system == "folder":
+        situation = "a power cut of all racks was simulated"
+        note += "The simulation assumes that flushed records survive. As root, real file systems test that."
+    else:
+        situation = "all racks lost power at once"
+        note += f"Each broker's {file_system} file system was shut down without writing back its page cache."
+    return _of_setups(part, situation) | {"id": "power-cut", "question": "What does a power cut lose?", "note": note}
+
+
+def _of_setups(part: Part, situation: str) -> dict[str, Any]:
+    setups = part["outage"]["setups"]
     begun, ended = (
         [s for s in part["outage"]["segments"] if s["kind"] == kind] for kind in ("fault-begin", "fault-end")
     )
     outcomes = "; ".join(map(_outcome, setups)).replace("Stock Kafka", "stock Kafka")
     return {
-        "id": "loss",
         "run": part["run_id"],
-        "question": "What was lost?",
-        "answer": f"When one site fell out of sync and the other lost its disks, {outcomes}.",
-        "note": note,
+        "answer": f"When {situation}, {outcomes}.",
         "setups": setups,
         "events": [{"label": segment["label"], "at_s": segment["at_s"]} for segment in [*begun, *ended[-1:]]],
     }
@@ -100,6 +117,8 @@ def _latency(benchmarks: Sequence[Part]) -> list[dict[str, Any]]:
     *first, last = (f"{words.milliseconds(bar['value'])} with {bar['label']}" for bar in group["bars"])
     medians = f"{', '.join(first)} and {last}"
     notes = ["Bars show the median, each group on its own scale.", *_tuning(part["bench"]), _cpu_time(part["bench"])]
+    if "no-flush" in (bar["role"] for bar in group["bars"]):
+        notes.append("Only Rackspan's default waits for a flush, whose price depends on the disk.")
     noisy = _NOISY if part["bench"]["noisy"] else ""
     return [
         {
@@ -137,7 +156,9 @@ def _group(data: dict[str, Any]) -> dict[str, Any]:
     values = {(row["role"], row["per_thousand"]): row["value_us"] for row in data["pooled"] if row["part"] == part}
     bars = []
     tuned = [mode["role"] for mode in tuning.tuned_stock(data)]
-    for role in (role for role in ("stock", *tuned, "baseline", "candidate") if is_answered(values.get((role, 500)))):
+    for role in (
+        role for role in ("stock", *tuned, "no-flush", "baseline", "candidate") if is_answered(values.get((role, 500)))
+    ):
         median, tail = values[role, 500], values.get((role, 990))
         text = words.milliseconds(median) + (f" (p99 {words.milliseconds(tail)})" if is_answered(tail) else "")
         bars.append(

@@ -16,12 +16,13 @@ from harness.benchmark.calm import wait_until_calm
 from harness.benchmark.campaign import Scorecard, Section
 from harness.benchmark.scorecard import loads, tuning
 from harness.benchmark.scorecard.failovers import Failovers
+from harness.benchmark.scorecard.flush import measure_flush
 from harness.benchmark.scorecard.grid import BLOCKS, Grid, Variant
 from harness.benchmark.scorecard.loads import Load
 from harness.benchmark.scorecard.notes import record_sample, record_search, surviving
 from harness.benchmark.scorecard.price import Headline, measure_price, undelayed_side
 from harness.benchmark.scorecard.relay import measure_relay
-from harness.benchmark.scorecard.side import Side
+from harness.benchmark.scorecard.side import UNFLUSHED, Side
 from harness.benchmark.scorecard.warm_up import warm_until_steady
 from harness.benchmark.search import Found, Settings, best_of, named
 from harness.common.progress import Progress
@@ -38,6 +39,7 @@ def run_scorecard(runs: Path, plan: Scorecard, seed: int | None, campaign: dict[
     """Returns the run folder. A section that fails is noted there, and the next one runs."""
     seed = random.SystemRandom().randrange(1 << 31) if seed is None else seed
     spec = {"workload": {"record": "histogram", **asdict(plan)}, "campaign": campaign, "backend": plan.backend}
+    spec |= {"conditions": [UNFLUSHED] if set(plan.sections) - {"flush", "failover"} else []}
     with RunFolder.create(runs, plan.name, kind=plan.name, seed=seed, spec=spec) as run:
         for number, section in enumerate(plan.sections, 1):
             progress.note(f"section {number} of {len(plan.sections)}: {section}")
@@ -54,6 +56,8 @@ def _run_section(section: Section, grid: Grid) -> None:
             measure_price(grid)
         case "relay":
             measure_relay(grid)
+        case "flush":
+            measure_flush(grid)
         case "failover":
             Failovers(grid.run, grid.plan, grid.progress).measure_all()
         case _:

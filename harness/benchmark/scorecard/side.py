@@ -18,9 +18,10 @@ from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
 from harness.benchmark.scorecard.events import write_events
 from harness.benchmark.scorecard.loads import INTERNAL_TOPICS, RTT_MS, Load, Topic
 from harness.benchmark.scorecard.rdkafka_job import RdkafkaJob
-from harness.benchmark.scorecard.tuning import FETCHERS, RELAY, of_clients
+from harness.benchmark.scorecard.tuning import FETCHERS, NO_FLUSH, OF_TOPICS, RELAY, of_clients
 from harness.benchmark.search import Settings
 from harness.benchmark.traffic import Traffic
+from harness.cluster.disk_image import images
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.common.cpu_usage import CpuTicks, compiler_seconds
 from harness.common.errors import RackspanError
@@ -45,6 +46,10 @@ _BROKER = {
     "log.retention.check.interval.ms": 10_000,
     "log.segment.delete.delay.ms": 5000,
 }
+UNFLUSHED = (
+    "Like stock Kafka, Rackspan does not flush here (flush.before.ack=false), "
+    "except in the failovers and the rows on the flush."
+)
 _SETTLE_S = 0.3
 _FINDS_RELAY_S = 1.1  # an idle follower probes its relay after one fetch, and offers it in the next
 _RTT_SAMPLES, _RTT_ROUNDS = 10, 4
@@ -54,8 +59,16 @@ _WAIT_S = 120
 _NUMBERS = count(1)
 
 
+def broker_settings(distribution: str) -> dict[str, Any]:
+    """With these, Rackspan requires two racks, and so flushes."""
+    return _BROKER | ({} if distribution == "stock" else {MIN_RACKS: 2})
+
+
 def spec_of(distribution: str, build: str | None = None, **changes: Any) -> ClusterSpec:
-    """The cluster, with other values for some keys. `build` runs in place of the distribution that it was built on."""
+    """The cluster, with other values for some keys. `build` runs in place of the distribution that it was built on.
+
+    Stock Kafka does not flush, so Rackspan opts out.
+    """
     return parse(
         {
             "name": f"scorecard-{distribution}",
@@ -68,7 +81,7 @@ def spec_of(distribution: str, build: str | None = None, **changes: Any) -> Clus
             "jvm": "full",
             "heap": {"broker": "1g"},
             "metrics": False,
-            "broker": _BROKER | ({} if distribution == "stock" else {MIN_RACKS: 2}),
+            "broker": broker_settings(distribution) | ({} if distribution == "stock" else NO_FLUSH),
         }
         | changes
     )
@@ -93,6 +106,7 @@ class Side:
         self._resident = resident
         self._clients = clients
         self._created: set[Topic] = set()
+        self._topic_settings: dict[tuple[str, str], str | None] = {}
 
     def set_fetchers(self, fetchers: int) -> None:
         """Kafka accepts at most a doubling or a halving at a time."""
@@ -104,6 +118,17 @@ class Side:
         self._set_on_brokers(RELAY, str(enabled).lower())
         self.relays = enabled
         pause(_FINDS_RELAY_S if enabled else 0)
+
+    def configure_topic(self, topic: Topic, settings: Settings) -> None:
+        """Applies a variant's flush settings."""
+        for name in OF_TOPICS:
+            if (value := settings.get(name)) != self._topic_settings.get((topic.name, name)):
+                self._topics().unset(topic.name, name) if value is None else self._topics().set(topic.name, name, value)
+                self._topic_settings[topic.name, name] = value
+
+    def written_bytes(self) -> int:
+        """Writes back the brokers' own file systems, and returns the bytes that they have written; 0 without any."""
+        return sum(image.written_bytes() for image in images(self.cluster.folder))
 
     def restore_leaders(self, topic: Topic) -> None:
         """An overload can have moved them. Raises RackspanError."""
@@ -252,6 +277,7 @@ class Loaded:
         """
         producer = self.producer
         self._configure_brokers()
+        written = self.side.written_bytes()  # No block inherits dirty pages.
         before, began = self._traffic(), time.monotonic()
         with self.sending():
             pause(_SETTLE_S + 6 * self.rtt_ms / 1000 if producer else 0)  # five requests can queue on a connection
@@ -261,6 +287,8 @@ class Loaded:
         took = time.monotonic() - began
         if before and (after := self._traffic()):
             observed["bytes"] = before.until(after, len(self.load.topic.replicas[0]))
+            if written:
+                observed["written_bytes"] = self.side.written_bytes() - written
             if self.load.lumpy:
                 observed["acked_per_s"] = observed["bytes"]["records"] / took
         if producer:
@@ -289,7 +317,8 @@ class Loaded:
         return before.until(after) | used | rate
 
     def _configure_brokers(self) -> None:
-        """Applies the variant's dynamic broker settings."""
+        """Applies the variant's dynamic settings."""
+        self.side.configure_topic(self.load.topic, self.settings)
         fetchers, relays = int(self.settings.get(FETCHERS, 1)), RELAY in self.settings
         if (fetchers, relays) != (self.side.fetchers, self.side.relays):
             self.side.set_fetchers(fetchers)

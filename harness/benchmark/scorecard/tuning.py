@@ -1,4 +1,4 @@
-"""The settings that the scorecard tries. None of them weakens a guarantee. Pure."""
+"""The settings that the scorecard tries. None that a search tries weakens a guarantee. Pure."""
 
 from __future__ import annotations
 
@@ -11,6 +11,9 @@ from harness.spec.profiles import FAST_FAILOVER, short_sessions
 
 FETCHERS = "num.replica.fetchers"
 RELAY = "replica.fetch.relay.enable"
+# The settings of a topic with which a variant turns its flush off or on.
+NO_FLUSH, EACH_FLUSH = {"flush.before.ack": "false"}, {"flush.messages": "1"}
+OF_TOPICS = (*NO_FLUSH, *EACH_FLUSH)
 # Brokers read these only at their start, so a variant with them runs on a cluster of its own.
 RETRIES = {"add.partitions.to.txn.retry.backoff.ms": "5", "add.partitions.to.txn.retry.backoff.max.ms": "2000"}
 _QUORUM_TIMEOUTS = {name: value for name, value in FAST_FAILOVER.items() if name.startswith("controller.quorum.")}
@@ -82,5 +85,5 @@ def as_one(all_steps: list[Step]) -> list[Step]:
 
 
 def of_clients(settings: Settings) -> dict[str, str]:
-    """The settings without those of brokers."""
-    return {name: value for name, value in settings.items() if name not in (FETCHERS, RELAY, *RETRIES)}
+    """The settings without those of brokers and topics."""
+    return {name: value for name, value in settings.items() if name not in (FETCHERS, RELAY, *RETRIES, *OF_TOPICS)}

@@ -20,12 +20,14 @@ def compression(events: Sequence[Mapping[str, Any]], modes: Sequence[Mapping[str
 
 
 def build_findings(spec: Mapping[str, Any]) -> list[str]:
-    """A sentence on the build that ran in place of Rackspan, if any did."""
+    """Sentences on how Rackspan ran: the conditions that the run states, and any build that took its place."""
+    stated = list(spec.get("conditions", ()))
     build = (spec.get("campaign") or {}).get("build")
     if not build:
-        return []
+        return stated
     base = "Rackspan" if build["kind"] == "rackspan" else "stock Kafka"
-    return [f"The build {build['name']} ({build['version']}, based on {base}) ran wherever this page says Rackspan."]
+    named = f"{build['name']} ({build['version']}, based on {base})"
+    return [f"The build {named} ran wherever this page says Rackspan.", *stated]
 
 
 def findings(spec: Mapping[str, Any], compressed: Sequence[Mapping[str, Any]]) -> list[str]:
@@ -46,7 +48,26 @@ def findings(spec: Mapping[str, Any], compressed: Sequence[Mapping[str, Any]]) -
     found = [f"Values are {values}, with {keys}. Measured compression in the producers: {factors}."]
     if spec.get("consumed") and not _unread(spec):
         found.append("Every consumer group read every acknowledged record.")
-    return found
+    return found + _flushing(spec["workload"])
+
+
+def _flushing(workload: Mapping[str, Any]) -> list[str]:
+    """A sentence if only some of the modes flush."""
+    flushed = [mode["label"] for mode in workload.get("modes", ()) if _flushes(workload, mode)]
+    others = [mode["label"] for mode in workload.get("modes", ()) if mode["label"] not in flushed]
+    if not flushed or not others:
+        return []
+    return [f"Only some modes flush before they acknowledge: {'; '.join(flushed)}. These do not: {'; '.join(others)}."]
+
+
+def _flushes(workload: Mapping[str, Any], mode: Mapping[str, Any]) -> bool:
+    of_topics = workload.get("topic", {}).get("settings", {})
+    settings = {**mode.get("cluster_defaults", {}), **of_topics, **mode.get("topic", {})}
+    if settings.get("flush.messages") == "1":
+        return True
+    by_racks = int(settings.get("min.insync.racks", 1)) > 1
+    is_on = str(settings.get("flush.before.ack") or by_racks).lower() == "true"
+    return is_on and (mode.get("level") or 0) >= 4 and mode.get("acks") not in ("0", "1")
 
 
 def warnings(spec: Mapping[str, Any]) -> list[str]:

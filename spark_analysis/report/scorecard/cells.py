@@ -96,6 +96,7 @@ _RELAY = {"crossing": ("relay", *_BOTH), "crossing-light": ("relay", "rackspan")
 OTHER_LOADS: dict[str, dict[str, tuple[str, ...]]] = {
     "price": _PRICE,
     "relay": _RELAY,
+    "flush": {f"flush-{load}": ("rackspan", *_TUNED) for load in ("keyed", "keyed-near", "peak", "bulk")},
     "headline": _PRICE | _RELAY | {"ordinary": _TUNED, "peak": _TUNED, "transaction": _TUNED, "pauses": _BOTH},
 }
 

@@ -82,6 +82,8 @@ def _bytes(sample: Sample) -> dict[str, float]:
     if not counted or not (each := bytes_per_record(counted)):
         return {}
     each["overhead"] = each["between_racks"] - (counted["replicas"] - 1) * each["on_disk"]
+    if sample.get("size") and sample.get("written_bytes"):
+        each["amplification"] = sample["written_bytes"] / (counted["replicas"] * counted["records"] * sample["size"])
     if sample.get("size"):
         each["crossings"] = max(counted["into_racks"].values()) / counted["records"] / sample["size"]
     return each

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from statistics import median
 from typing import Any
 
-from spark_analysis.report.scorecard import price, variants
+from spark_analysis.report.scorecard import flush, price, variants
 from spark_analysis.report.scorecard.cells import CELLS, OTHER_LOADS, Cell, Result, planned
 from spark_analysis.report.scorecard.goals import INCONCLUSIVE, MET, MISSED, TOO_FEW, goals
 from spark_analysis.report.scorecard.price import Table
@@ -43,6 +43,7 @@ def scorecard(
         "fencings": {s["role"]: s["fencings"] for s in samples if s["load"] == "pauses"},
         "leader_moves": {s["role"]: s["leader_moves"] for s in samples if "leader_moves" in s},
         "goals": goals(samples),
+        "flush": flush.rows(samples),
         "equal": variants.equal_rows(samples),
         "variants": variants.variant_rows(samples),
         "warm_ups": list(warm_ups),
@@ -182,6 +183,7 @@ def tables(data: dict[str, Any]) -> list[Table]:
     ]
     found: list[Table] = [
         (HEAD, texts(data)),
+        (flush.HEAD, flush.texts(data["flush"])),
         *price.tables(data),
         (["false alarms after a pause of", *alarms], fenced if alarms else []),
         (["search", "broker", "tries", "best settings"], searched),

@@ -128,7 +128,9 @@ def equal_rows(samples: Sequence[Sample]) -> list[dict[str, Any]]:
 
 
 def _loads(samples: Sequence[Sample]) -> list[str]:
-    return list(dict.fromkeys(sample["load"] for sample in samples if sample["load"] not in _WITHOUT_ROUNDS))
+    """Those on the flush have a table of their own."""
+    loads = dict.fromkeys(sample["load"] for sample in samples)
+    return [load for load in loads if load not in _WITHOUT_ROUNDS and not load.startswith("flush-")]
 
 
 def _named(variant: Variant) -> dict[str, Any]:

@@ -31,7 +31,7 @@ SESSION = "broker.session.timeout.ms"
 
 def test_the_options_change_the_plan() -> None:
     shipped = campaign.load("scorecard").with_controls().on(None)
-    assert shipped.changed(rounds=2, seconds=None, warmup=0).parts == (replace(Scorecard(), rounds=2, warmup=0),)
+    assert shipped.changed(rounds=2, seconds=None, warmup=0).parts[0] == replace(Scorecard(), rounds=2, warmup=0)
     with pytest.raises(RackspanError, match="netns"):
         shipped.on("local")
 
