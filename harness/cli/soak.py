@@ -132,9 +132,7 @@ def soak(
             show_default="plain folders",
         ),
     ] = "",
-    directories: Annotated[
-        int, typer.Option(min=1, max=8, metavar="COUNT", help="Log directories of each broker.")
-    ] = 1,
+    directories: Annotated[int, typer.Option(min=1, metavar="COUNT", help="Log directories of each broker.")] = 1,
     saturate: Annotated[
         float,
         typer.Option(metavar="SHARE", help="Share of cycles with bulk load, retention and compaction."),
