@@ -164,12 +164,19 @@ def run(
             show_default="none",
         ),
     ] = None,
+    skip_tests: Annotated[
+        bool, typer.Option("--skip-tests", help="Only measure and report, without the tests of the outage plan.")
+    ] = False,
 ) -> None:
     """Build, run the outage tests and the latency comparisons on real clusters, and write the report."""
     to = to or output_root() / "build" / "report"
     folder = (results or junit_report.results_folder()).resolve()
     with_lengths = partial(Workload.changed, rounds=rounds, seconds=block, warmup=warmup)
-    if distribution != "rackspan" or against is not None:
+    judges = distribution != "rackspan" or against is not None
+    if skip_tests and (judges or results):
+        observed = "a verdict needs its tests" if judges else "--results is the folder of those tests"
+        raise usage_error("--skip-tests cannot be used here", observed=observed, do="leave out --skip-tests")
+    if judges:
         from harness.cli.judge import judge_build  # as in `compare`
 
         judge_build(distribution, against, jvm or "quick", with_lengths, to, folder, workloads or [])
@@ -187,15 +194,17 @@ def run(
     report.check_folder(to)
     if results:
         junit_report.start(folder)
-    else:
+    elif not skip_tests:
         junit_report.forget_latest()  # The command may restart for its rights, and then has another folder.
     progress = ConsoleProgress()
     install([*BUILD, NETWORKS], progress)
     build(progress)
     acquire_network_rights()
-    stages = test_stages.run(plan_stages(junit_report.start(folder)), folder / "logs", progress, extra=1)
-    junit_report.write(folder, test_stages.suites(stages))
-    plan = test_stages.total(stages)
+    plan = None
+    if not skip_tests:
+        stages = test_stages.run(plan_stages(junit_report.start(folder)), folder / "logs", progress, extra=1)
+        junit_report.write(folder, test_stages.suites(stages))
+        plan = test_stages.total(stages)
     rate = TRIAL_RATE if jvm == "quick" else OUTAGE_RATE
     # With Kafka's default timeouts, so that stock Kafka stalls for as long as it does in production.
     spec = parse(THREE_RACKS | {"profile": "kafka-defaults"} | real_disks())
@@ -219,9 +228,9 @@ def run(
     for line in (*answers, *reported["headline"], *reported["warnings"]):
         err.print(line, markup=False)
     report_failures(folder)
-    err.print(f"outage plan: {plan}", markup=False)
+    err.print(f"outage plan: {'skipped' if plan is None else plan}", markup=False)
     out.print(str(page), markup=False)
-    if plan.failed:
+    if plan is not None and plan.failed:
         print(f"the outage plan failed; see {folder}", file=sys.stderr)
         raise typer.Exit(Exit.FAILED)
     require_measured(reported, page)

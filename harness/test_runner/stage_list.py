@@ -117,7 +117,7 @@ def _cluster_stages(folder: Path, full: bool) -> list[ListedStage]:
             for name, place in SHARDED_STAGES.items()
         ),
         _with_variants("harness clusters", HARNESS, reports, full, "cluster and not documents", "harness/tests"),
-        _rackspan("main job", pipeline, folder / "main", "run", *SHORT, "--results"),
+        _main_job(pipeline, folder / "main", full),
         ListedStage(
             "soak", pipeline, lambda: _soak(reports / "soak", full), only_full="24 cycles over all kinds of fault"
         ),
@@ -223,9 +223,10 @@ def _with_variants(
     return replace(pytest_stage(name, covers, reports, *arguments, "-m", marks), only_full="variants")
 
 
-def _rackspan(name: str, covers: tuple[str, ...], results: Path, *arguments: str) -> ListedStage:
-    """A verb whose last option names its results folder."""
-    return ListedStage(name, covers, lambda: (_COMMAND, *arguments, str(results)), results)
+def _main_job(covers: tuple[str, ...], results: Path, full: bool) -> ListedStage:
+    """A short `rackspan run`. Only --full repeats its outage plan, which is a stage of the default."""
+    command = (_COMMAND, "run", *SHORT, *(("--results", str(results)) if full else ("--skip-tests",)))
+    return ListedStage("main job", covers, lambda: command, results if full else None, only_full="its outage plan")
 
 
 def upstream_stage(reports: Path, classes: Callable[[], Sequence[str]]) -> ListedStage:

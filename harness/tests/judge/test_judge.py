@@ -150,6 +150,7 @@ def test_a_build_of_another_release_gets_a_warning(tmp_path, base):
     [
         (["--distribution", "acmee"], "acmee"),
         (["--distribution", "stock", "--against", "acmee"], "acmee"),
+        (["--distribution", "stock", "--skip-tests"], "a verdict needs its tests"),
         (["--distribution", "stock"], "compared with itself"),
     ],
 )
