@@ -13,7 +13,7 @@ from harness.benchmark.workload import Workload, checked
 from harness.cluster.jvm_options import JvmOptions
 from harness.common.errors import RackspanError
 from harness.spec.topology import plan
-from harness.tests.benchmark.test_versions import ONE_BROKER
+from harness.tests.benchmark.test_kafka_versions import ONE_BROKER
 from harness.tests.support.commands import rackspan
 
 EVERY_KEY = {

@@ -12,7 +12,7 @@ from harness.benchmark import forecast
 from harness.benchmark.profiling import may_differ
 from harness.benchmark.workload import checked
 from harness.cli.run import shortened
-from harness.tests.benchmark.test_versions import ONE_BROKER
+from harness.tests.benchmark.test_kafka_versions import ONE_BROKER
 from harness.tests.support.commands import rackspan
 
 FLUSH = ONE_BROKER | {
