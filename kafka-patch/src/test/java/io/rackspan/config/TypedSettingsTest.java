@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.config;
 
+import kafka.Kafka;
 import kafka.admin.ConfigCommand;
+import kafka.tools.StorageTool;
 
 import org.apache.kafka.common.utils.Exit;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.metadata.storage.Formatter;
 import org.apache.kafka.metadata.storage.FormatterException;
+import org.apache.kafka.tools.OAuthCompatibilityTool;
 import org.apache.kafka.tools.ProducerPerformance;
+
+import io.rackspan.tools.racks.RacksCommand;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +27,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -83,12 +89,53 @@ class TypedSettingsTest {
         assertFalse(printed.matches("(?s).*(salt|Key)=\\[.*"), printed);
     }
 
-    @Test
-    void kafkaProducerPerfTest() {
+    @ParameterizedTest
+    @ValueSource(strings = {"sasl.jaas.config=Module required username=\"alice\" password=\"hunter2\";", "hunter2"})
+    void kafkaProducerPerfTest(String second) {
         var error = assertThrows(IllegalArgumentException.class, () -> ProducerPerformance.main(new String[] {
             "--topic", "orders", "--num-records", "1", "--throughput", "1", "--record-size", "1",
-            "--command-property", "sasl.jaas.config=Module required username=\"alice\" password=\"hunter2\";"}));
-        expectOnly("sasl.jaas.config", Utils.stackTrace(error));
+            "--command-property", "ssl.key.password=my", second}));
+        expectOnly("Invalid property at position 2", Utils.stackTrace(error));
+    }
+
+    /** The shell has split the password "my hunter2", or the tool takes no settings on its command line. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', value = {
+        "storage | format -c f -t id --add-scram SCRAM-SHA-256=[name=a,password=my hunter2] | belong to no option",
+        "storage | format -c f -t id --add-scram SCRAM-SHA-256=[name=a,password=my -xhunter2] | belong to no option",
+        "storage | format -c f -t id stray --add-scram SCRAM-SHA-256=[password=hunter2]     | belong to no option",
+        "server  | --override ssl.key.password=my hunter2                                   | belong to no option",
+        "oauth   | --clientSecret my hunter2                                                | belong to no option",
+        "perf    | --topic my orders --command-property ssl.key.password=hunter2            | belong to no option",
+        "racks   | status --command-config ssl.key.password=my hunter2                      | belong to no option",
+        "racks   | status --command-property ssl.key.password=my hunter2                    | '--command-property'",
+        "racks   | status --verbsoe                                                         | Did you mean"})
+    void strayWords(String tool, String line, String explanation) throws Exception {
+        String[] words = line.split(" ");
+        String settings = Files.createFile(folder.resolve("server.properties")).toString();
+        var printed = new ByteArrayOutputStream();
+        PrintStream err = System.err;
+        try {
+            System.setErr(new PrintStream(printed, true, UTF_8));
+            Exit.setExitProcedure((code, message) -> {
+                throw new IllegalStateException("exit " + code);
+            });
+            assertThrows(IllegalStateException.class, () -> {
+                switch (tool) {
+                    case "storage" -> StorageTool.main(words);
+                    case "server" -> Kafka.getPropsFromArgs(
+                        Stream.concat(Stream.of(settings), Stream.of(words)).toArray(String[]::new));
+                    case "oauth" -> OAuthCompatibilityTool.main(words);
+                    case "perf" -> ProducerPerformance.main(words);
+                    default -> Exit.exit(RacksCommand.run(words));
+                }
+            });
+        } finally {
+            Exit.resetExitProcedure();
+            System.setErr(err);
+        }
+        // The parser wraps and justifies its lines.
+        expectOnly(explanation, printed.toString(UTF_8).replaceAll("\\s+", " "));
     }
 
     private String format(String credential) throws Exception {

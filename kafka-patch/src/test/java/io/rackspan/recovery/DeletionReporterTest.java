@@ -174,11 +174,14 @@ final class DeletionReporterTest extends LogOnDisk {
         assertEquals(List.of(DELETION), heartbeat());
     }
 
-    @Test
-    void aDeletionWhoseFileCannotBeWrittenTakesEffectButFailsUntilItIs() throws IOException {
+    /** A former follower has the deletion from its leader when the client repeats it. */
+    @ParameterizedTest
+    @EnumSource(names = {"ClientRecordDeletion", "LeaderOffsetIncremented"})
+    void aDeletionWhoseFileCannotBeWrittenTakesEffectButFailsUntilItIs(LogStartOffsetIncrementReason reason)
+            throws IOException {
         delete(LogStartOffsetIncrementReason.SegmentDeletion, 1, 2, 3);
         Path file = Files.createDirectory(log.dir().toPath().resolve(LogStart.FILE_NAME));
-        log.maybeIncrementLogStartOffset(6, LogStartOffsetIncrementReason.ClientRecordDeletion);
+        log.maybeIncrementLogStartOffset(6, reason);
         fetch(2, 6);
         fetch(3, 6);
         assertEquals(6, log.logStartOffset());

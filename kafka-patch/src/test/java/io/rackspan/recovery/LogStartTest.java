@@ -1,6 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.recovery;
 
+import kafka.server.KafkaConfig;
+import kafka.server.RemoteLeaderEndPoint;
+import kafka.server.ReplicaManager;
+import kafka.server.ReplicaQuota;
+
+import org.apache.kafka.clients.FetchSessionHandler;
+import org.apache.kafka.common.utils.LogContext;
+import org.apache.kafka.server.PartitionFetchState;
+import org.apache.kafka.server.ReplicaState;
+import org.apache.kafka.server.common.MetadataVersion;
 import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
 
 import io.rackspan.common.Deletion;
@@ -14,11 +24,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
 
 import static org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason.ClientRecordDeletion;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
 
 /** Deletions in a log whose start offset Kafka has not stored. */
 final class LogStartTest extends LogOnDisk {
@@ -79,7 +93,7 @@ final class LogStartTest extends LogOnDisk {
         Files.delete(file(0, ".log"));
         start();
         assertEquals(3, log.logStartOffset());
-        assertTrue(log.observer().start().isEmpty());
+        assertEquals(0, reported());
     }
 
     @Test
@@ -159,6 +173,28 @@ final class LogStartTest extends LogOnDisk {
         Files.createDirectory(stored());
         delete(4, ClientRecordDeletion);
         assertEquals(4, log.logStartOffset());
+    }
+
+    @Test
+    void aFollowerConfirmsADeletionOnlyOnceItSurvivesACrash() throws IOException {
+        writeThreeSegments();
+        Files.createDirectory(stored());
+        delete(4, LogStartOffsetIncrementReason.LeaderOffsetIncremented);
+        assertEquals(0, startInNextFetch());
+        Files.delete(stored());
+        assertEquals(4, startInNextFetch());
+        assertEquals(4, startAfterCrash());
+    }
+
+    private long startInNextFetch() {
+        ReplicaManager replicas = mock(ReplicaManager.class);
+        when(replicas.localLogOrException(log.topicPartition())).thenReturn(log);
+        var leader = new RemoteLeaderEndPoint("", null, new FetchSessionHandler(new LogContext(), 1),
+            mock(KafkaConfig.class), replicas, mock(ReplicaQuota.class), MetadataVersion::latestProduction, () -> 1L);
+        var state = new PartitionFetchState(Optional.of(TOPIC_ID), log.logEndOffset(), Optional.of(0L), 0,
+            ReplicaState.FETCHING, Optional.of(0));
+        return leader.buildFetch(Map.of(log.topicPartition(), state)).result().orElseThrow().partitionData()
+            .get(log.topicPartition()).logStartOffset;
     }
 
     @Test

@@ -14,12 +14,19 @@ import org.apache.kafka.server.PartitionFetchState;
 import org.apache.kafka.server.ReplicaState;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
+import io.rackspan.storage.LogObserver;
+import io.rackspan.storage.LogStart;
+
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -91,6 +98,26 @@ final class FollowerPositionsTest {
         assertEquals(7, stream.positions().get(NAME).fetchOffset);
         positions.update(Map.of(new TopicPartition("other", 0), first.get(NAME)), false, 1_000_002);
         assertEquals(Map.of(), stream.positions());
+    }
+
+    @Test
+    void deletionIsConfirmedOnlyOnceItIsStored(@TempDir Path folder) throws IOException {
+        LogStart start = new LogStart(log);
+        when(log.dir()).thenReturn(folder.toFile());
+        when(log.logStartOffset()).thenReturn(3L);
+        when(log.observer()).thenReturn(new LogObserver() {
+            @Override
+            public Optional<LogStart> start() {
+                return Optional.of(start);
+            }
+        });
+        Path obstacle = Files.createDirectory(folder.resolve(LogStart.FILE_NAME));
+        start.store(false);
+        positions.update(first, true);
+        assertEquals(0, stream.positions().get(NAME).logStartOffset);
+        Files.delete(obstacle);
+        positions.update(first, true);
+        assertEquals(3, stream.positions().get(NAME).logStartOffset);
     }
 
     @Test

@@ -13,7 +13,7 @@ public interface LogObserver {
 
     LogObserver NONE = new LogObserver() { };
 
-    /** The log's stored deletion, if it has one. */
+    /** What stores the log's deletions, if anything does. */
     default Optional<LogStart> start() {
         return Optional.empty();
     }

@@ -86,6 +86,16 @@ public final class LogStart {
         log.maybeIncrementLogStartOffset(end, LogStartOffsetIncrementReason.LeaderOffsetIncremented);
     }
 
+    /**
+     * The log start that a follower reports to its leader, which takes it for a promise that a crash brings no earlier
+     * record back. It is 0 while the latest deletion cannot be written, and each call then tries again.
+     */
+    public static long confirmed(UnifiedLog log) {
+        LogObserver observer = log.observer();
+        LogStart start = observer == null ? null : observer.start().orElse(null);
+        return start != null && start.hasFailed && !start.isWritten() ? 0 : log.logStartOffset();
+    }
+
     /** The deletions that the previous process stored, by the folders of their logs. Call it before they are loaded. */
     public static Map<File, Stored> readAll(File logDirectory) {
         Map<File, Stored> all = new HashMap<>();
@@ -194,9 +204,11 @@ public final class LogStart {
     }
 
     private void fail(IOException e) {
+        if (!hasFailed) {
+            LOG.warn("Cannot write {}: {}. The records are deleted, but DeleteRecords fails until the file can be "
+                + "written.", file(), e.toString());
+        }
         hasFailed = true;
-        LOG.warn("Cannot write {}: {}. If this broker crashes before its next checkpoint, deleted records may become "
-            + "readable again. DeleteRecords fails until the file can be written.", file(), e.toString());
     }
 
     private static int checksum(ByteBuffer bytes) {

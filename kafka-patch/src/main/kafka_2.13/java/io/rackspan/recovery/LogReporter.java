@@ -25,6 +25,7 @@ import io.rackspan.metadata.recovery.LogReports;
 import io.rackspan.metadata.recovery.RecoveryRules;
 import io.rackspan.protocol.Flag;
 import io.rackspan.storage.LogEpochs;
+import io.rackspan.storage.LogStart;
 
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -214,9 +215,10 @@ public final class LogReporter implements MetadataPublisher {
             if (entries.size() < LogReports.MAX_PER_HEARTBEAT && isDue(now, id, own.brokerEpoch) && sent.add(id)) {
                 addEntry(entries, now, id, own);
                 Optional.ofNullable(logs.apply(id.topicPartition())).flatMap(log -> log.observer().start())
-                    .ifPresent(start -> deletions.put(
+                    .map(LogStart::deletion).filter(deletion -> !deletion.equals(Deletion.NONE))
+                    .ifPresent(deletion -> deletions.put(
                         new org.apache.kafka.server.common.TopicIdPartition(id.topicId(), id.partition()),
-                        start.deletion()));
+                        deletion));
             }
         }
         if (entries.size() < LogReports.MAX_PER_HEARTBEAT) {

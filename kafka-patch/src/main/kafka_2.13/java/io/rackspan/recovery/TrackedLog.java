@@ -5,7 +5,6 @@ import org.apache.kafka.storage.internals.log.LogSegment;
 import org.apache.kafka.storage.internals.log.LogStartOffsetIncrementReason;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
 
-import io.rackspan.common.Deletion;
 import io.rackspan.storage.LogObserver;
 import io.rackspan.storage.LogStart;
 import io.rackspan.storage.ValidGaps;
@@ -25,7 +24,7 @@ record TrackedLog(UnifiedLog log, LogStart logStart, LogEnds.Entry end, MemoryEn
 
     @Override
     public Optional<LogStart> start() {
-        return Optional.of(logStart).filter(start -> !start.deletion().equals(Deletion.NONE));
+        return Optional.of(logStart);
     }
 
     @Override

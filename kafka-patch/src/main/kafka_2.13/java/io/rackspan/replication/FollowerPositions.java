@@ -9,6 +9,8 @@ import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.server.PartitionFetchState;
 
+import io.rackspan.storage.LogStart;
+
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -99,7 +101,7 @@ final class FollowerPositions {
 
     private FetchRequest.PartitionData position(TopicPartition name, PartitionFetchState state) {
         return new FetchRequest.PartitionData(state.topicId().orElseThrow(), state.fetchOffset(),
-            replicas.localLogOrException(name).logStartOffset(), fetchSize, Optional.of(state.currentLeaderEpoch()),
+            LogStart.confirmed(replicas.localLogOrException(name)), fetchSize, Optional.of(state.currentLeaderEpoch()),
             state.lastFetchedEpoch());
     }
 

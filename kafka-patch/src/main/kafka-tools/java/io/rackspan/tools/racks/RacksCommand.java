@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.tools.racks;
 
+import io.rackspan.common.StrayWords;
 import io.rackspan.tools.racks.autopilot.AutopilotVerb;
 import io.rackspan.tools.racks.common.Output;
 import io.rackspan.tools.racks.common.Shell;
@@ -98,7 +99,7 @@ public final class RacksCommand {
         } catch (HelpScreenException e) {
             return 0;
         } catch (ArgumentParserException e) {
-            parser.handleError(e);
+            parser.handleError(StrayWords.hide(e));
             return USAGE;
         } catch (UsageException e) {
             System.err.println(NAME + ": " + e.getMessage());

@@ -8,6 +8,7 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.utils.Utils;
 import org.apache.kafka.server.logger.LoggingController;
 
+import io.rackspan.common.StrayWords;
 import io.rackspan.quorum.RescueMarks;
 import io.rackspan.quorum.Survey;
 
@@ -77,7 +78,7 @@ public final class RescueCommand {
         } catch (HelpScreenException e) {
             return 0;
         } catch (ArgumentParserException e) {
-            parser.handleError(e);
+            parser.handleError(StrayWords.hide(e));
             return USAGE;
         } catch (RescueException e) {
             err.accept(RescueMarks.COMMAND + ": " + e.getMessage() + " Nothing was changed.");
