@@ -77,7 +77,7 @@
         <allow class="io\.rackspan\.(metadata|relay)\.[A-Z].*" regex="true"/>
     </subpackage>
     <subpackage name="replication">
-        <allow class="io\.rackspan\.(durable|metadata|contact|flush|relay|replication)\.[A-Z].*" regex="true"/>
+        <allow class="io\.rackspan\.(storage|durable|metadata|contact|flush|relay|replication)\.[A-Z].*" regex="true"/>
     </subpackage>
     <subpackage name="quorum">
         <allow class="io\.rackspan\.(controllers|metadata|contact|quorum)\.[A-Z].*" regex="true"/>
