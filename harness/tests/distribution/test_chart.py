@@ -84,25 +84,30 @@ def test_the_comment_of_two_sites_turns_the_relay_on(helm: Path, tmp_path: Path)
 
 
 @pytest.mark.parametrize("values", [{}, EVERYTHING, TWO_SITES])
-def test_values_of_4_3_1_4_give_the_same_nodes(helm: Path, values: dict[str, Any], tmp_path: Path) -> None:
-    """Also with that release's defaults, which `helm upgrade --reuse-values` keeps."""
+@pytest.mark.parametrize("commit", ["51e7c603", "01aacb4d"])
+def test_earlier_values_give_the_same_nodes(helm: Path, commit: str, values: dict[str, Any], tmp_path: Path) -> None:
+    """Those of 4.3.1-4 and 4.3.1-5, also with the release's defaults, which `helm upgrade --reuse-values` keeps."""
     folder = CHART.relative_to(project_root())
-    archive = subprocess.run(["git", "archive", f"51e7c603:{folder}"], cwd=project_root(), capture_output=True)
+    archive = subprocess.run(["git", "archive", f"{commit}:{folder}"], cwd=project_root(), capture_output=True)
     if archive.returncode:
-        pytest.skip("4.3.1-4 is not in the git history")
+        pytest.skip(f"{commit} is not in the git history")
     former, reused = tmp_path / "former", shutil.copytree(CHART, tmp_path / "reused")
     former.mkdir()
     subprocess.run(["tar", "-x", "-C", former], input=archive.stdout, check=True)
     shutil.copy(CHART / "Chart.yaml", former)
     shutil.copy(former / "values.yaml", reused)
-    before = rendered(helm, values, former)
+
+    def compared(chart: Path) -> dict[str, Any]:
+        objects = rendered(helm, values, chart).items()
+        return {name: found for name, found in objects if "removal-check" not in name and "NetworkPolicy" not in name}
+
+    before = compared(former)
     for chart in (CHART, reused):
-        after = rendered(helm, values, chart)
-        assert {name for name in after if "removal-check" not in name} - {
-            "NetworkPolicy/kafka-brokers"
-        } == before.keys()
+        after = compared(chart)
+        assert after.keys() == before.keys()
         for name, found in before.items():
             if found["kind"] == "StatefulSet":
+                del pod(after, name)["metadata"]["labels"]["rackspan.io/defaults"]
                 assert after[name]["spec"] == found["spec"]
             elif found["kind"] != "Deployment":
                 assert after[name] == found

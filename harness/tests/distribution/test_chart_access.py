@@ -18,6 +18,7 @@ pytestmark = pytest.mark.variant
 SASL = {"tls": {"secretName": "a"}, "sasl": {"secretName": "b"}}
 POLICY = "NetworkPolicy/kafka-brokers"
 OWN_NAMESPACE: object = {"podSelector": {}}
+OPEN_METRICS = {"monitoring": {"allowedNamespaces": ["*"]}}
 
 
 def outside(**more):
@@ -30,6 +31,31 @@ def sources(objects):
     selector = objects[POLICY]["spec"]["podSelector"]["matchLabels"]
     assert selector.items() <= pod(objects, "StatefulSet/kafka-a")["metadata"]["labels"].items()
     return {port["port"]: rule.get("from") for rule in objects[POLICY]["spec"]["ingress"] for port in rule["ports"]}
+
+
+def admitted(objects, name, port, earlier_release=False):
+    """Who may reach a port of a StatefulSet's pods, by all policies together; None for everyone."""
+    labels = dict(pod(objects, f"StatefulSet/{name}")["metadata"]["labels"])
+    if earlier_release:
+        labels.pop("rackspan.io/defaults", None)
+
+    def selects(selector):
+        expressions = selector.get("matchExpressions", [])
+        assert all(each["operator"] == "DoesNotExist" for each in expressions)
+        absent = all(each["key"] not in labels for each in expressions)
+        return absent and selector["matchLabels"].items() <= labels.items()
+
+    specs = [found["spec"] for found in objects.values() if found["kind"] == "NetworkPolicy"]
+    specs = [spec for spec in specs if selects(spec["podSelector"])]
+    rules = [rule for spec in specs for rule in spec["ingress"] if {"port": port} in rule["ports"]]
+    if not specs or any("from" not in rule for rule in rules):
+        return None
+    return [source for rule in rules for source in rule["from"]]
+
+
+def namespaces(*names):
+    expression = {"key": "kubernetes.io/metadata.name", "operator": "In", "values": list(names)}
+    return {"namespaceSelector": {"matchExpressions": [expression]}}
 
 
 @pytest.fixture
@@ -53,39 +79,52 @@ def upgrade(helm, tmp_path):
 
 @pytest.mark.parametrize("values", [{}, {"tls": {"secretName": "a"}}])
 def test_without_authentication_only_the_own_namespace_reaches_the_brokers(helm, values):
-    assert sources(rendered(helm, values)) == {
-        "kafka": [OWN_NAMESPACE],
-        "replication": [OWN_NAMESPACE],
-        "metrics": None,
-    }
+    assert sources(rendered(helm, values)) == {"kafka": [OWN_NAMESPACE], "replication": [OWN_NAMESPACE]}
 
 
 @pytest.mark.parametrize(
     "values", [SASL, {"tls": {"secretName": "a", "clientAuth": True}}, {"allowedNamespaces": ["*"]}]
 )
 def test_authentication_or_a_choice_opens_them(helm, values):
-    assert POLICY not in rendered(helm, values)
+    assert admitted(rendered(helm, values), "kafka-a", "kafka") is None
+    assert POLICY not in rendered(helm, values | OPEN_METRICS)
+
+
+@pytest.mark.parametrize(
+    ("values", "expected"),
+    [
+        ({}, [OWN_NAMESPACE]),
+        (SASL, [OWN_NAMESPACE]),
+        ({"monitoring": {"allowedNamespaces": ["watch"]}}, [OWN_NAMESPACE, namespaces("watch")]),
+        (OPEN_METRICS, None),
+        (SASL | OPEN_METRICS, None),
+    ],
+)
+def test_only_chosen_namespaces_read_the_metrics_of_new_pods(helm, values, expected):
+    objects = rendered(helm, values)
+    for name in ("kafka-a", "kafka-controller"):
+        assert admitted(objects, name, "metrics") == expected
+        assert admitted(objects, name, "metrics", earlier_release=True) is None
 
 
 def test_named_namespaces_reach_the_listener_of_clients(helm):
     found = sources(
         rendered(helm, outside() | {"allowedNamespaces": ["shop"], "replicationListener": {"enabled": True}})
     )
-    named = {"matchExpressions": [{"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["shop"]}]}
     assert found == {
-        "kafka": [OWN_NAMESPACE, {"namespaceSelector": named}],
+        "kafka": [OWN_NAMESPACE, namespaces("shop")],
         "replication": [OWN_NAMESPACE],
         "external": None,
-        "metrics": None,
     }
 
 
 @pytest.mark.parametrize(
     ("old", "implicit", "explicit", "word"),
     [
-        ({}, {}, {"allowedNamespaces": []}, "allowedNamespaces"),
-        ({}, {}, {"allowedNamespaces": ["*"]}, "allowedNamespaces"),
-        (outside(nodePort="30{id}"), outside(), outside(nodePort="30{id}"), "external.nodePort"),
+        ({}, OPEN_METRICS, OPEN_METRICS | {"allowedNamespaces": []}, "Set allowedNamespaces"),
+        ({}, OPEN_METRICS, OPEN_METRICS | {"allowedNamespaces": ["*"]}, "Set allowedNamespaces"),
+        (outside(nodePort="30{id}"), outside(), outside(nodePort="30{id}") | OPEN_METRICS, "external.nodePort"),
+        (SASL, SASL, SASL | {"monitoring": {"allowedNamespaces": []}}, "monitoring.allowedNamespaces"),
     ],
 )
 def test_an_earlier_release_gets_a_changed_default_only_by_choice(helm, upgrade, old, implicit, explicit, word):
@@ -103,7 +142,8 @@ def test_an_earlier_release_gets_a_changed_default_only_by_choice(helm, upgrade,
 
 def test_the_plain_manifests_close_only_new_pods_and_leave_the_choice_to_the_operator():
     policy, brokers = (
-        yaml.safe_load((CONFIG / "kubernetes" / name).read_text()) for name in ("network-policy.yaml", "brokers-a.yaml")
+        next(yaml.safe_load_all((CONFIG / "kubernetes" / name).read_text()))
+        for name in ("network-policy.yaml", "brokers-a.yaml")
     )
     selector = policy["spec"]["podSelector"]["matchLabels"]
     assert "rackspan.io/defaults" in selector
@@ -111,8 +151,9 @@ def test_the_plain_manifests_close_only_new_pods_and_leave_the_choice_to_the_ope
     assert "rackspan.io/defaults" not in brokers["metadata"]["annotations"]
 
 
-def test_an_earlier_release_with_authentication_needs_no_choice(upgrade):
-    assert POLICY not in upgrade(SASL, SASL, earlier_release=True)
+def test_an_earlier_release_with_authentication_and_no_metrics_needs_no_choice(upgrade):
+    values = SASL | {"monitoring": {"enabled": False}}
+    assert POLICY not in upgrade(values, values, earlier_release=True)
 
 
 def test_default_node_ports_are_those_that_kubernetes_does_not_allocate(helm, tmp_path):

@@ -186,12 +186,9 @@ def test_a_pod_serves_metrics_and_writes_no_log_file_but_the_gc_log(tmp_path: Pa
     assert [file.name for file in logs.iterdir()] == ["kafkaServer-gc.log"]
 
 
-def test_any_pod_can_scrape_the_controllers_but_only_kafka_reaches_their_listener() -> None:
+def test_only_kafka_reaches_the_controllers_listener_and_the_exporters_use_the_named_port() -> None:
     rules = named("NetworkPolicy")["kafka-controllers"]["spec"]["ingress"]
-    assert {port["port"]: "from" in rule for rule in rules for port in rule["ports"]} == {
-        "controller": True,
-        "metrics": False,
-    }
+    assert {port["port"]: "from" in rule for rule in rules for port in rule["ports"]} == {"controller": True}
     for name, found in named("StatefulSet").items():
         ports = {p["name"]: p["containerPort"] for p in found["spec"]["template"]["spec"]["containers"][0]["ports"]}
         assert f".jar={ports['metrics']}:" in pod_variables(name)["EXTRA_ARGS"]

@@ -1,5 +1,5 @@
 # Generated from the defaults of the Helm chart in config/kubernetes/chart.
-# Only Kafka pods can reach the controller listener. The metrics port is open to all.
+# Only Kafka pods can reach the controller listener.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: kafka-controllers, labels: {app.kubernetes.io/name: kafka}}
@@ -9,7 +9,6 @@ spec:
   ingress:
     - from: [{podSelector: {matchLabels: {app.kubernetes.io/name: kafka}}}]
       ports: [{port: controller}]
-    - ports: [{port: metrics}]
 ---
 # Node drains and the roller evict one broker at a time across all zones, and one controller.
 apiVersion: policy/v1

@@ -5,7 +5,7 @@ kind: StatefulSet
 metadata:
   name: kafka-controller
   labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}
-  annotations: {rackspan.io/revision: "a7f109550127"}
+  annotations: {rackspan.io/revision: "a7f109550127", rackspan.io/defaults: "6"}
 spec:
   serviceName: kafka-controllers
   replicas: 3
@@ -15,7 +15,7 @@ spec:
   selector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}
+      labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller, rackspan.io/defaults: "6"}
       annotations:
         rackspan.io/settings: "3a47eb1c302b"  # changes with the ConfigMap kafka-node
     spec:

@@ -1,5 +1,5 @@
 # Generated from the defaults of the Helm chart in config/kubernetes/chart.
-# Only these namespaces reach the brokers. To admit clients of another one, add a namespaceSelector to the first rule.
+# Who reaches the brokers. To admit clients of another namespace, add a namespaceSelector to the first rule.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: kafka-brokers, labels: {app.kubernetes.io/name: kafka}}
@@ -10,8 +10,31 @@ spec:
   ingress:
     - ports: [{port: kafka}]
       from:
-        - podSelector: {}  # the brokers' own namespace
-    - ports: [{port: metrics}]
+        - podSelector: {}  # the cluster's own namespace
     # A named port matches only pods that have it, so this also covers outdated ones while the listener is removed.
     - ports: [{port: replication}]
       from: [{podSelector: {}}]
+---
+# The metrics name all topics, without authentication. Add a namespaceSelector for the namespace of Prometheus.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: kafka-metrics, labels: {app.kubernetes.io/name: kafka}}
+spec:
+  podSelector: {matchLabels: {app.kubernetes.io/name: kafka, rackspan.io/defaults: "6"}}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: metrics}]
+      from:
+        - podSelector: {}  # the cluster's own namespace
+---
+# Controllers of 4.3.1-5 and earlier keep their open metrics until they restart, as such brokers do.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: kafka-earlier-metrics, labels: {app.kubernetes.io/name: kafka}}
+spec:
+  podSelector:
+    matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}
+    matchExpressions: [{key: rackspan.io/defaults, operator: DoesNotExist}]
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: metrics}]

@@ -97,6 +97,7 @@ external:
 
 monitoring:
   enabled: true  # the JMX exporter
+  allowedNamespaces: null  # the other namespaces that may read the metrics, such as that of Prometheus, or ["*"]
   podMonitor: {enabled: false, labels: {}}  # for the Prometheus Operator
 
 roller:

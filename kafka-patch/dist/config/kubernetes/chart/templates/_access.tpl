@@ -1,4 +1,4 @@
-{{- /* Which clients reach the brokers, and the upgrades that would change that. */}}
+{{- /* Who reaches the brokers and the metrics, and the upgrades that would change that. */}}
 
 {{- define "rackspan.authenticates" -}}
 {{ if or .Values.sasl.secretName .Values.tls.clientAuth }}true{{ end }}
@@ -10,11 +10,27 @@
 {{- else if not (include "rackspan.authenticates" .) }}true{{ end }}
 {{- end }}
 
+{{- define "rackspan.limitsMetrics" -}}
+{{ if and .Values.monitoring.enabled (not (has "*" (.Values.monitoring.allowedNamespaces | default list))) }}true{{ end }}
+{{- end }}
+
+{{- /* The sources of a NetworkPolicy's rule: the own namespace, and those in this list. */}}
+{{- define "rackspan.fromNamespaces" }}
+      from:
+        - podSelector: {}  # the cluster's own namespace
+{{- with . }}
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }}}]}
+{{- end }}
+{{- end }}
+
 {{- /* What to decide before a cluster whose StatefulSets lack the annotation rackspan.io/defaults gets these values. */}}
 {{- define "rackspan.changedDefaults" -}}
 {{- $choices := list }}
 {{- if and (include "rackspan.limitsNamespaces" .) (not (kindIs "slice" .Values.allowedNamespaces)) }}
   {{- $choices = append $choices `This upgrade would cut off clients in other namespaces, because the brokers do not authenticate them. Set allowedNamespaces to their namespaces, to [] if there are none, or to ["*"] to stay open to all.` }}
+{{- end }}
+{{- if and .Values.monitoring.enabled (not (kindIs "slice" .Values.monitoring.allowedNamespaces)) }}
+  {{- $choices = append $choices `This upgrade would cut off a Prometheus in another namespace, because the metrics name all topics. Set monitoring.allowedNamespaces to its namespace, to [] if there is none, or to ["*"] to stay open to all.` }}
 {{- end }}
 {{- with .Values.external }}
   {{- if and .enabled (ne (.type | default "") "LoadBalancer") (not .nodePort) (not .previousPort) }}

@@ -92,7 +92,7 @@ spec:
   maxUnavailable: 1
   selector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}}
 ---
-# Only Kafka pods can reach the controller listener. The metrics port is open to all.
+# Only Kafka pods can reach the controller listener.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata: {name: kafka-controllers, labels: {app.kubernetes.io/name: kafka}}
@@ -102,6 +102,6 @@ spec:
   ingress:
     - from: [{podSelector: {matchLabels: {app.kubernetes.io/name: kafka}}}]
       ports: [{port: controller}]
-{{- if .Values.monitoring.enabled }}
+{{- if and .Values.monitoring.enabled (not (include "rackspan.limitsMetrics" .)) }}
     - ports: [{port: metrics}]
 {{- end }}

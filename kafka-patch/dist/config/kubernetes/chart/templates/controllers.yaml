@@ -5,7 +5,7 @@ kind: StatefulSet
 metadata:
   name: kafka-controller
   labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}
-  annotations: {rackspan.io/revision: {{ include "rackspan.revision" . }}}
+  annotations: {rackspan.io/revision: {{ include "rackspan.revision" . }}, rackspan.io/defaults: "6"}
 spec:
   serviceName: kafka-controllers
   replicas: {{ int .Values.controllers.replicas }}
@@ -15,7 +15,7 @@ spec:
   selector: {matchLabels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller}}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller{{ include "rackspan.podLabels" (list .Values .Values.controllers) }}}
+      labels: {app.kubernetes.io/name: kafka, app.kubernetes.io/component: controller, rackspan.io/defaults: "6"{{ include "rackspan.podLabels" (list .Values .Values.controllers) }}}
       {{- include "rackspan.nodeAnnotations" . | nindent 6 }}
     spec:
       terminationGracePeriodSeconds: 120

@@ -103,8 +103,9 @@ public final class Roller {
                 return createClusterId(workload.pods());
             }
             if (workload.wouldCloseBrokers()) {
-                return "Waiting for your choice, because a restarted broker admits only the namespaces in the "
-                    + "NetworkPolicy kafka-brokers. Add those of your clients there, and then run: kubectl annotate "
+                return "Waiting for your choice, because a restarted node admits only the namespaces in its "
+                    + "NetworkPolicies. Add those of your clients to kafka-brokers and that of Prometheus to "
+                    + "kafka-metrics, and then run: kubectl annotate "
                     + "statefulset -l app.kubernetes.io/component=broker,app.kubernetes.io/name=kafka "
                     + Workload.DEFAULTS + "=6";
             }
