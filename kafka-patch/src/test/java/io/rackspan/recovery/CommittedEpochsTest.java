@@ -7,8 +7,11 @@ import org.apache.kafka.common.metadata.PartitionChangeRecord;
 import org.apache.kafka.common.metadata.RegisterBrokerRecord;
 import org.apache.kafka.image.MetadataDelta;
 import org.apache.kafka.image.MetadataProvenance;
+import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 
 import io.rackspan.common.RackspanVersion;
+import io.rackspan.durable.DurableLog;
+import io.rackspan.durable.Flushers;
 import io.rackspan.metadata.recovery.LogReport;
 import io.rackspan.metadata.recovery.LogReports;
 
@@ -22,10 +25,11 @@ import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-/** The committed epoch that broker 1 reports. It has offsets 0 to 4 of epoch 0, and 5 to 9 of epoch 2. */
+/** What broker 1 reports, and its committed epoch. It has offsets 0 to 4 of epoch 0, and 5 to 9 of epoch 2. */
 final class CommittedEpochsTest extends LogOnDisk {
 
     private final Map<String, Uuid> directories = new HashMap<>();
@@ -57,6 +61,10 @@ final class CommittedEpochsTest extends LogOnDisk {
     }
 
     private int reported() {
+        return reports().get(0).report().committedEpoch();
+    }
+
+    private List<LogReports.Entry> reports() {
         MetadataDelta delta = new MetadataDelta.Builder().setImage(image()).build();
         RegisterBrokerRecord own = new RegisterBrokerRecord().setBrokerId(1).setBrokerEpoch(10).setFenced(false);
         own.features().add(new RegisterBrokerRecord.BrokerFeature().setName(RackspanVersion.RECOVERY_FEATURE)
@@ -66,7 +74,23 @@ final class CommittedEpochsTest extends LogOnDisk {
         broker.onMetadataUpdate(delta, delta.apply(MetadataProvenance.EMPTY), null);
         BrokerHeartbeatRequestData heartbeat = new BrokerHeartbeatRequestData();
         broker.addTo(heartbeat);
-        return LogReports.in(heartbeat).get(0).report().committedEpoch();
+        return LogReports.in(heartbeat);
+    }
+
+    /** A winner could otherwise replace the flushed copies in a reassignment, and then lose records in a power cut. */
+    @Test
+    void aFlushedLogIsReportedOnlyWhenAllOfItIsOnDisk() throws Exception {
+        CompletableFuture<Void> resumed = new CompletableFuture<>();
+        try (Flushers flushers = new Flushers(new LogDirFailureChannel(1))) {
+            flushers.turnOn(log, resumed::join);
+            DurableLog.of(log).pending().get();
+            append(2, 10, 11);
+            List<LogReports.Entry> early = reports();
+            resumed.complete(null);
+            assertEquals(List.of(), early);
+            DurableLog.of(log).pending().get();
+            assertEquals(11, reports().get(0).report().endOffset());
+        }
     }
 
     @Test

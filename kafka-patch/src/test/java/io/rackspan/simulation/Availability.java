@@ -63,7 +63,7 @@ final class Availability {
 
     /** Call it when the brokers that run have exchanged heartbeats and the sessions of the others have expired. */
     void check() {
-        if (set.registration().leader >= 0) {
+        if (set.registration().leader >= 0 || Reports.awaitFlush(set)) {
             return;
         }
         if (set.replicas().stream().allMatch(this::serves) && hasDefectOfStock()) {

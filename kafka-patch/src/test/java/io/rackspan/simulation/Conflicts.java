@@ -64,7 +64,7 @@ final class Conflicts {
 
     /** Ends a wait that no replica can end by returning. That must cost no record that is still promised. */
     void resolve() {
-        if (set.live().size() == set.replicas().size() && exist()) {
+        if (set.live().size() == set.replicas().size() && !Reports.awaitFlush(set) && exist()) {
             world.say(() -> "an operator chooses between the logs of " + set.name);
             set.promises.checkLeader(choose());
             if (!set.electUncleanly()) {

@@ -104,6 +104,10 @@ final class Flusher implements PendingFlushes {
         };
     }
 
+    boolean isBehind() {
+        return lacks(Long.MAX_VALUE);
+    }
+
     private boolean lacks(long offset) {
         return isOn && end < Math.min(offset, replica.disk.entries.size());
     }

@@ -19,7 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The log reports in the heartbeat of a broker. A replica reports once it follows nobody and its log cannot change. */
+/** The log reports in the heartbeat of a broker. A replica reports once it follows nobody and has flushed. */
 final class Reports {
 
     private Reports() { }
@@ -31,7 +31,8 @@ final class Reports {
         for (HostedReplica replica : broker.replicas) {
             int index = replica.set.index;
             if (replica.partition() != null && LogReports.due(broker.image(), topic, index, broker.id, broker.epoch())
-                    && replica.partition().getLeaderEpoch() == replica.known().leaderEpoch) {
+                    && replica.partition().getLeaderEpoch() == replica.known().leaderEpoch
+                    && !replica.flusher.isBehind()) {
                 entries.add(new LogReports.Entry(topic, index, replica.known().leaderEpoch, broker.directory.id(),
                     report(world, replica)));
                 deletions.put(new TopicIdPartition(topic, index), replica.disk.deletion);
@@ -41,6 +42,11 @@ final class Reports {
         }
         LogReports.into(entries, RecoveryKnockout.provenEpochs(world, broker), heartbeat);
         DeletionReports.into(deletions, heartbeat);
+    }
+
+    /** True if recovery waits for a running replica that has yet to flush its log. */
+    static boolean awaitFlush(ReplicaSet set) {
+        return set.replicas().stream().map(set::on).anyMatch(replica -> replica.isLive() && replica.flusher.isBehind());
     }
 
     private static LogReport report(World world, HostedReplica replica) {

@@ -19,6 +19,7 @@ import org.apache.kafka.storage.internals.log.UnifiedLog;
 
 import io.rackspan.common.Deletion;
 import io.rackspan.common.RackspanVersion;
+import io.rackspan.durable.DurableLog;
 import io.rackspan.metadata.recovery.DeletionReports;
 import io.rackspan.metadata.recovery.LogReport;
 import io.rackspan.metadata.recovery.LogReports;
@@ -47,6 +48,8 @@ import java.util.function.Supplier;
  *
  * <p>It must be installed after the BrokerMetadataPublisher. When it sees that a partition has no leader, the replica
  * has then stopped fetching and appending, so the log stays as reported for the rest of that leader epoch.
+ *
+ * <p>A flushed log is reported only when all of it is on disk, because the winner counts as a copy of each record.
  */
 public final class LogReporter implements MetadataPublisher {
 
@@ -267,7 +270,8 @@ public final class LogReporter implements MetadataPublisher {
     private void addEntry(List<LogReports.Entry> entries, View now, TopicIdPartition id, Incarnation own) {
         UnifiedLog log = logs.apply(id.topicPartition());
         Uuid directory = log == null ? null : directories.get().get(log.parentDir());
-        if (directory == null || !log.topicId().filter(id.topicId()::equals).isPresent()) {
+        if (directory == null || !log.topicId().filter(id.topicId()::equals).isPresent()
+                || !DurableLog.of(log).isDurable(log.logEndOffset())) {
             return;
         }
         List<LogReport.Epoch> epochs = log.leaderEpochCache().epochEntries().stream()
