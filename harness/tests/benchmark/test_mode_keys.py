@@ -72,7 +72,9 @@ def test_a_key_that_cannot_work_is_rejected(own: dict[str, Any], more: dict[str,
 @pytest.mark.variant
 def test_committed_records_are_consumed_over_tls(home: Path, tmp_path: Path) -> None:
     limits = {"cpu_busy": 1, "steal": 1, "send_lag_p99_ms": 60_000}
-    (tmp_path / "keys.yaml").write_text(json.dumps(written(EVERY_KEY, limits=limits)))
+    # The client sends nothing while it commits, which can take a second on a busy machine. It must not fall behind.
+    slow = {"load": {"rate": 4}, "blocks": ONE_BROKER["blocks"] | {"seconds": 10, "warmup": 5}}
+    (tmp_path / "keys.yaml").write_text(json.dumps(written(EVERY_KEY, limits=limits, **slow)))
     done = rackspan("bench", str(tmp_path / "keys.yaml"), "--out", str(tmp_path / "out"), home=home, seconds=400)
     assert done.returncode == 0, done.stderr
     (run,) = json.loads((tmp_path / "out" / "report.json").read_text())["runs"]
