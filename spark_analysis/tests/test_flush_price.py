@@ -31,10 +31,12 @@ def samples(load: str, figure: str, values: list[float]) -> list[dict[str, Any]]
 def test_the_flush_is_compared_with_its_opt_out_and_with_stock_that_flushes() -> None:
     measured = samples("flush-keyed", "latency_p50_ms", [10, 8, 13, 50])
     measured += samples("flush-peak", "acked_per_s", [80, 100, 40, 10]) + samples("flush-bulk", "acked_per_s", [70])
+    measured += samples("flush-transaction", "cycle_ms", [40, 30, 90, 120])
     data = table.scorecard(measured, sections=["flush"])
-    ((head, (keyed, peak, bulk)),) = table.tables(data)
+    ((head, (keyed, cycle, peak, bulk)),) = table.tables(data)
     assert head == flush.HEAD
     assert keyed[1:] == ["10.0 ms", "8.0 ms", "13.0 ms", "50.0 ms", "+2.0 ms", "5.0"]
+    assert cycle[-2:] == ["+10.0 ms", "3.0"]
     assert (peak[-2:], bulk[1:]) == (["0.80", "8.0"], ["70 records/s", *"-----"])
     assert "Load flush-bulk of tuned" in data["missing"]
 

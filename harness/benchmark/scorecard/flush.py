@@ -26,12 +26,13 @@ def measure_flush(grid: Grid) -> None:
     grid.run.update(spec=spec | {"conditions": [*spec["conditions"], f"The flush is measured on {used}."]})
     with ExitStack() as stack:
         ours, stock = (
-            stack.enter_context(undelayed_side(grid, kind, disks=disks, broker=broker_settings(kind)))
-            for kind in ("rackspan", "stock")
+            stack.enter_context(undelayed_side(grid, kind, disks=disks, broker=broker_settings(kind) | more))
+            for kind, more in (("rackspan", {}), ("stock", tuning.RETRIES))
         )
-        sides = [(ours, {}), (ours, tuning.NO_FLUSH), (stock, _STOCK), (stock, _STOCK | tuning.EACH_FLUSH)]
         grid.warm_up(loads.WARM_UP.at_distance(0), [Variant(ours), Variant(stock)], loads.WARM_UP.patience)
         for load in loads.FLUSH:
-            variants = [Variant(side, settings) for side, settings in sides]
+            tuned = tuning.BEST_TRANSACTION if load.jobs else _STOCK
+            variants = [Variant(ours), Variant(ours, tuning.NO_FLUSH)]
+            variants += [Variant(stock, tuned), Variant(stock, tuned | tuning.EACH_FLUSH)]
             grid.warm_up(load, variants[::2], load.patience)
             grid.measure(load, variants)

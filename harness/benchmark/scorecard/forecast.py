@@ -25,7 +25,7 @@ _SECTIONS: dict[Section, list[_Cost]] = {
     "failover": [(300, 0, 113, 0)],
     "price": [(60, 15, 11, 23)],
     "relay": [(50, 0.4, 16, 11)],
-    "flush": [(80, 11, 30, 20)],
+    "flush": [(100, 12, 50, 32)],
     "headline": list(HEADLINE.values()),
 }
 

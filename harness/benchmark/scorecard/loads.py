@@ -87,16 +87,6 @@ EVENTS = Load(
 ).at_distance(40)
 IDLE = Load("idle", Topic("idle", 2000), produce=None)
 
-# By rising distance. A keyed record goes to the next partition, so that each flush covers many logs.
-_KEYED = Load("flush-keyed", produce=replace(_PRODUCER, spread="round-robin"), length=1.5, patience=0.3)
-_LARGE_BATCHES = replace(_PRODUCER, rate=1e6, unanswered_kib=32 << 10, properties={"batch.size": "262144"})
-FLUSH = (
-    replace(_KEYED, name="flush-keyed-near").at_distance(2),
-    replace(PEAK, name="flush-peak", patience=0.5).at_distance(2),
-    replace(PEAK, name="flush-bulk", produce=_LARGE_BATCHES, patience=0.3).at_distance(2),
-    _KEYED,
-)
-
 # On two sites with two brokers each. The first site has all leaders.
 _TWO_SITES = Topic("crossing", 6, ((1, 2, 3, 4), (2, 1, 4, 3)))
 CROSSING = Load("crossing", _TWO_SITES, replace(_PRODUCER, rate=2000), tuned_for="latency", patience=0.2)
@@ -127,6 +117,21 @@ EXACTLY_ONCE = (
     STREAMS,
     TRANSACTION,
     MANY_JOBS,
+)
+
+# A keyed record goes to the next partition, so that each flush covers many logs.
+_KEYED = Load("flush-keyed", produce=replace(_PRODUCER, spread="round-robin"), length=1.5, patience=0.3)
+_NEAR_PEAK = replace(PEAK, name="flush-peak", patience=0.5).at_distance(2)
+_LARGE_BATCHES = replace(_PRODUCER, rate=1e6, unanswered_kib=32 << 10, properties={"batch.size": "262144"})
+# By rising distance, except that the large topic comes last. Its idle partitions would burden the other loads.
+FLUSH = (
+    replace(_KEYED, name="flush-keyed-near").at_distance(2),
+    _NEAR_PEAK,
+    replace(_NEAR_PEAK, name="flush-bulk", produce=_LARGE_BATCHES, patience=0.3),
+    replace(_NEAR_PEAK, name="flush-one", topic=Topic("one", 1), patience=0),
+    replace(TRANSACTION, name="flush-transaction", length=1, patience=0.5).at_distance(2),
+    _KEYED,
+    replace(_NEAR_PEAK, name="flush-many", topic=Topic("many", 200), patience=0.3),
 )
 
 # Kafka would place these at random. Here a job's two coordinators are always different brokers.

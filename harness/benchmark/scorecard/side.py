@@ -318,7 +318,8 @@ class Loaded:
 
     def _configure_brokers(self) -> None:
         """Applies the variant's dynamic settings."""
-        self.side.configure_topic(self.load.topic, self.settings)
+        for topic in (self.load.topic, *(INTERNAL_TOPICS if self.load.jobs else ())):
+            self.side.configure_topic(topic, self.settings)
         fetchers, relays = int(self.settings.get(FETCHERS, 1)), RELAY in self.settings
         if (fetchers, relays) != (self.side.fetchers, self.side.relays):
             self.side.set_fetchers(fetchers)

@@ -6,6 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import Enum
 
+from spark_analysis.report.scorecard import flush
+
 
 class Result(Enum):
     """How a round's figures of Rackspan and stock Kafka become a result. The value is its unit."""
@@ -96,7 +98,7 @@ _RELAY = {"crossing": ("relay", *_BOTH), "crossing-light": ("relay", "rackspan")
 OTHER_LOADS: dict[str, dict[str, tuple[str, ...]]] = {
     "price": _PRICE,
     "relay": _RELAY,
-    "flush": {f"flush-{load}": ("rackspan", *_TUNED) for load in ("keyed", "keyed-near", "peak", "bulk")},
+    "flush": dict.fromkeys(flush.LOADS, ("rackspan", *_TUNED)),
     "headline": _PRICE | _RELAY | {"ordinary": _TUNED, "peak": _TUNED, "transaction": _TUNED, "pauses": _BOTH},
 }
 

@@ -8,12 +8,16 @@ from typing import Any
 from spark_analysis.report.scorecard.raw import Sample
 from spark_analysis.report.scorecard.variants import OURS, STOCK, Variant, variants
 
-# By load: its title, and whether its figure is a rate.
+_P50, _RATE = "latency_p50_ms", "acked_per_s"
+# By load: its title and its figure.
 LOADS = {
-    "flush-keyed": ("p50 at 1,000 keyed records/s", False),
-    "flush-keyed-near": ("p50 at 1,000 keyed records/s", False),
-    "flush-peak": ("Peak", True),
-    "flush-bulk": ("Peak with batches of 256 KiB", True),
+    "flush-keyed": ("p50 at 1,000 keyed records/s", _P50),
+    "flush-keyed-near": ("p50 at 1,000 keyed records/s", _P50),
+    "flush-transaction": ("Exactly-once cycle", "cycle_ms"),
+    "flush-peak": ("Peak", _RATE),
+    "flush-bulk": ("Peak with batches of 256 KiB", _RATE),
+    "flush-one": ("Peak of one partition", _RATE),
+    "flush-many": ("Peak of 200 partitions", _RATE),
 }
 _COLUMNS = ("Rackspan", "Rackspan with flush.before.ack=false", "stock", "stock with flush.messages=1")
 HEAD = ("price of the flush", *_COLUMNS, "against no flush", "speed / stock with flushes")
@@ -22,13 +26,14 @@ HEAD = ("price of the flush", *_COLUMNS, "against no flush", "speed / stock with
 def rows(samples: Sequence[Sample]) -> list[dict[str, Any]]:
     """The medians of the rounds, in the order of the columns. A variant that was not measured has None."""
     found = []
-    for load, (title, is_rate) in LOADS.items():
+    for load, (title, measured) in LOADS.items():
         ours, stock = variants(samples, load, OURS), variants(samples, load, STOCK)
         if not ours:
             continue
         columns = [*_by_setting(ours, "flush.before.ack"), *_by_setting(stock, "flush.messages")]
         title = f"{title}, {ours[0].samples[0]['rtt_ms']:g} ms apart"
-        figures = [("records/s" if is_rate else "ms", title, "acked_per_s" if is_rate else "latency_p50_ms")]
+        is_rate = measured == _RATE
+        figures = [("records/s" if is_rate else "ms", title, measured)]
         figures += [("bytes", f"{title}: bytes written for each byte", "amplification")] if is_rate else []
         for unit, name, figure in figures:
             values = [each and each.median(figure) for each in columns]
