@@ -13,25 +13,24 @@ final class TuningTest {
     private long nowNanos;
 
     /** The limit after three seconds of this load. */
-    private int limit(int logs, long bytesPerSecond) {
+    private int limit(long bytesPerSecond) {
         int limit = 0;
         for (int round = 0; round < 1500; round++) {
             nowNanos += ROUND_NANOS;
-            limit = tuning.journalLimit(logs, bytesPerSecond / 500, nowNanos);
+            limit = tuning.journalLimit(bytesPerSecond / 500, nowNanos);
         }
         return limit;
     }
 
     @Test
     void aBulkLoadGoesToTheSegmentsWhileItLasts() {
-        assertEquals(Tuning.QUIET_TAIL_BYTES, limit(24, Tuning.BULK_BYTES_PER_SECOND * 9 / 10));
-        assertEquals(Tuning.BULK_TAIL_BYTES, limit(24, Tuning.BULK_BYTES_PER_SECOND * 11 / 10));
-        assertEquals(Tuning.CROWDED_TAIL_BYTES, limit(200, Tuning.BULK_BYTES_PER_SECOND * 10));
-        assertEquals(Tuning.QUIET_TAIL_BYTES, limit(200, Tuning.BULK_BYTES_PER_SECOND / 2));
+        assertEquals(Tuning.QUIET_TAIL_BYTES, limit(Tuning.BULK_BYTES_PER_SECOND * 9 / 10));
+        assertEquals(Tuning.BULK_TAIL_BYTES, limit(Tuning.BULK_BYTES_PER_SECOND * 11 / 10));
+        assertEquals(Tuning.QUIET_TAIL_BYTES, limit(Tuning.BULK_BYTES_PER_SECOND / 2));
     }
 
     @Test
     void oneBurstIsNoBulkLoad() {
-        assertEquals(Tuning.QUIET_TAIL_BYTES, tuning.journalLimit(200, 1 << 20, ROUND_NANOS));
+        assertEquals(Tuning.QUIET_TAIL_BYTES, tuning.journalLimit(1 << 20, ROUND_NANOS));
     }
 }

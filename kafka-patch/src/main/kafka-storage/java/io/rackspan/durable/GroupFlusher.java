@@ -150,7 +150,7 @@ final class GroupFlusher {
             tails.add(tail);
             bytes += tail.bytes();
         }
-        flush(tails, tuning.journalLimit(tails.size(), bytes, began));
+        flush(tails, tuning.journalLimit(bytes, began));
         // The kernel reports a failed write only once, and another thread's flush may have received that report.
         checkOnline();
         for (Tail tail : tails) {

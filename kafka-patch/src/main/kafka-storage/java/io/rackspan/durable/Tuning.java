@@ -7,9 +7,9 @@ import java.util.concurrent.TimeUnit;
  * Chooses between the journal and the segments for one log directory, and has all constants that affect speed.
  *
  * <p>The journal takes one flush for any number of logs, but writes each byte a second time. That is cheap while the
- * directory receives little. Under a bulk load bandwidth matters more, so the journal only gets the tails for which a
- * flush of the segment would write about as much. A disk at its limit lengthens the rounds, and so the tails, which
- * moves them to the segments too.
+ * directory receives little. Under a bulk load bandwidth matters more, so the journal only gets the tails whose copy
+ * costs less than a flush of their segment. A disk at its limit lengthens the rounds, and so the tails, which moves
+ * them to the segments too.
  */
 final class Tuning {
 
@@ -22,11 +22,8 @@ final class Tuning {
     /** The largest tail that goes to the journal without a bulk load. */
     static final int QUIET_TAIL_BYTES = 256 << 10;
 
-    /** The same under a bulk load, if all logs of the round can be flushed at once. */
-    static final int BULK_TAIL_BYTES = 8 << 10;
-
-    /** The same under a bulk load, if the round has more logs. */
-    static final int CROWDED_TAIL_BYTES = 32 << 10;
+    /** The same under a bulk load. A volume with 125 MiB/s and 3,000 IOPS writes 43 KiB for the price of a request. */
+    static final int BULK_TAIL_BYTES = 64 << 10;
 
     /** The number of segments that a round, a replay or a shutdown flushes at once. */
     static final int PARALLEL_FLUSHES = 32;
@@ -58,13 +55,11 @@ final class Tuning {
         this.lastNanos = nowNanos;
     }
 
-    /** The largest tail that goes to the journal in a round with this many logs and bytes. Call it once a round. */
-    int journalLimit(int logs, long bytes, long nowNanos) {
+    /** The largest tail that goes to the journal in a round with this many bytes. Call it once a round. */
+    int journalLimit(long bytes, long nowNanos) {
         recentBytes = recentBytes * Math.exp((double) (lastNanos - nowNanos) / RATE_NANOS) + bytes;
         lastNanos = nowNanos;
-        if (recentBytes * TimeUnit.SECONDS.toNanos(1) / RATE_NANOS <= BULK_BYTES_PER_SECOND) {
-            return QUIET_TAIL_BYTES;
-        }
-        return logs <= PARALLEL_FLUSHES ? BULK_TAIL_BYTES : CROWDED_TAIL_BYTES;
+        boolean isBulk = recentBytes * TimeUnit.SECONDS.toNanos(1) / RATE_NANOS > BULK_BYTES_PER_SECOND;
+        return isBulk ? BULK_TAIL_BYTES : QUIET_TAIL_BYTES;
     }
 }
