@@ -5,6 +5,7 @@ import io.rackspan.controllers.QuorumHealth;
 import io.rackspan.tools.racks.common.Report;
 
 import org.apache.kafka.clients.KafkaClient;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.errors.AuthenticationException;
 import org.apache.kafka.common.errors.RetriableException;
@@ -13,6 +14,8 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ApiVersionsRequest;
+import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.DescribeQuorumRequest;
 import org.apache.kafka.common.requests.DescribeQuorumResponse;
 import org.apache.kafka.common.requests.MetadataRequest;
@@ -51,6 +54,9 @@ public final class GatewaySearch implements AutoCloseable {
     /** For the brokers that respond later than the first. */
     private static final long MARGIN_MS = 1_000;
 
+    /** How long a search lasts while brokers have fetched the metadata, but not applied it. */
+    private static final long APPLY_MS = 20_000;
+
     private final KafkaClient client;
     private final List<Node> bootstrap;
     private final long timeoutMs;
@@ -82,6 +88,7 @@ public final class GatewaySearch implements AutoCloseable {
      *
      * @throws NoQuorumException if brokers respond, but no controller does through any of them
      * @throws TimeoutException  if no broker responds
+     * @throws KafkaException    if no broker applies the metadata that it fetches
      */
     public Node find() throws InterruptedException {
         gateway = new Round().run(true);
@@ -99,6 +106,8 @@ public final class GatewaySearch implements AutoCloseable {
 
         private final Set<Node> described = new HashSet<>();
         private final Map<Node, Long> askedMs = new HashMap<>();
+        /** The metadata offsets that brokers have fetched, and must apply. A hung disk can block that. */
+        private final Map<Node, Long> awaited = new HashMap<>();
         private Node current;
         private Node stale;
         private long elapsedMs;
@@ -122,7 +131,9 @@ public final class GatewaySearch implements AutoCloseable {
                         throw new TimeoutException("This host cannot reach " + addresses());
                     }
                 }
-                if (current == null && withoutControllerMs > SILENCE_MS + MARGIN_MS) {
+                awaited.keySet().removeIf(client::connectionFailed);
+                if (current == null && withoutControllerMs > (awaited.isEmpty() ? SILENCE_MS + MARGIN_MS : APPLY_MS)) {
+                    requireNoneBlocked();
                     if (stale != null) { // The reader decides whether its metadata is too old.
                         return stale;
                     }
@@ -131,6 +142,14 @@ public final class GatewaySearch implements AutoCloseable {
                 }
             }
             return current;
+        }
+
+        private void requireNoneBlocked() {
+            if (!awaited.isEmpty()) {
+                throw new KafkaException("Brokers " + awaited.keySet().stream().map(Node::id).sorted().toList()
+                    + " have not applied the controller's metadata for " + APPLY_MS / 1000 + " s, so their view of the "
+                    + "cluster is out of date. Check whether their disks hang");
+            }
         }
 
         /** Returns the time that has passed, without pauses of this process. */
@@ -156,6 +175,10 @@ public final class GatewaySearch implements AutoCloseable {
             if (!client.ready(node, time.milliseconds())) {
                 if (rejection != null) {
                     throw rejection;
+                }
+            } else if (awaited.containsKey(node)) {
+                if (isDue(node)) {
+                    send(node, new ApiVersionsRequest.Builder(), body -> judge(node, (ApiVersionsResponse) body));
                 }
             } else if (node.id() >= 0 && described.contains(node)) {
                 if (isDue(node)) {
@@ -185,15 +208,26 @@ public final class GatewaySearch implements AutoCloseable {
             }
             quorumHealth = QuorumHealth.of(response.data());
             // The verb reports any other error, such as a missing permission, if it matters.
-            if (errors.stream().anyMatch(error -> error != Errors.NONE) || isCurrent(broker, response)) {
+            if (errors.stream().anyMatch(error -> error != Errors.NONE)) {
                 current = broker;
+            } else if (hasFetched(broker, response)) {
+                awaited.putIfAbsent(broker, response.data().topics().get(0).partitions().get(0).highWatermark() - 1);
+                askedMs.remove(broker);
             } else {
                 stale = broker;
             }
         }
+
+        /** The epoch of the features is the offset of the metadata from which the broker responds. */
+        private void judge(Node broker, ApiVersionsResponse response) {
+            Long offset = awaited.get(broker);
+            if (current == null && offset != null && response.data().finalizedFeaturesEpoch() >= offset) {
+                current = broker;
+            }
+        }
     }
 
-    private static boolean isCurrent(Node broker, DescribeQuorumResponse response) {
+    private static boolean hasFetched(Node broker, DescribeQuorumResponse response) {
         var quorum = response.data().topics().get(0).partitions().get(0);
         Map<Integer, Long> caughtUp = new HashMap<>();
         Stream.concat(quorum.currentVoters().stream(), quorum.observers().stream())
