@@ -178,7 +178,7 @@ class Streams(RackTest):
             producers = {n: self.producer(kafka, n, n, user=n, rate=15, close_seconds=60, **load) for n in replicas}
             requests = {}
             for name, producer in producers.items():
-                sent = producer.finish()
+                sent = producer.finish(120)
                 expect.all_acknowledged(sent, len(sent))
                 read = self.read(kafka, name)
                 expect.once_each([sent], read)
