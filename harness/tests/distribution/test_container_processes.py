@@ -21,11 +21,13 @@ from harness.tests.support.limits import STUCK
 _NAMESPACE = ("unshare", "--map-root-user", "--pid", "--fork", "--kill-child")
 # Like a JVM, it reaps nothing, and it handles no signal that was ignored when it started.
 _SERVER = """
-import os, signal, sys
+import os, select, signal, sys
 for number in map(int, sys.argv[1:]):
     if signal.getsignal(number) != signal.SIG_IGN:
         signal.signal(number, lambda received, _: os.write(1, b"%d\\n" % received))
 os.write(1, b"started\\n")
+while not select.select([0], [], [], 0.05)[0]:  # Python delays the handler of a signal that just precedes a read.
+    pass
 sys.exit(int(input()))
 """
 _SIGNALS = (signal.SIGHUP, signal.SIGINT, signal.SIGQUIT, signal.SIGUSR1, signal.SIGUSR2, signal.SIGTERM)
@@ -59,6 +61,10 @@ def _container(output: Path) -> Iterator[tuple[subprocess.Popen[bytes], int]]:
 
 def _wait_printed(output: Path, last: str) -> None:
     wait_for(last, lambda: output.read_text().split()[-1:] == [last] or Pending(output.read_text()), STUCK, every=0.02)
+
+
+def _wait_received(output: Path, start: int, number: signal.Signals) -> None:
+    wait_for(number.name, lambda: str(number) in output.read_text()[start:].split(), STUCK, every=0.002)
 
 
 def test_no_script_of_a_container_uses_process_substitution() -> None:
@@ -98,10 +104,22 @@ def test_a_burst_of_signals_does_not_end_the_container_before_the_server(tmp_pat
             os.kill(first, signal.SIGHUP)
             time.sleep(0.0001)  # spreads the signals over the states of the first process
         os.kill(first, signal.SIGUSR1)
-        seen = str(signal.SIGUSR1)
-        wait_for("the last signal", lambda: seen in (tmp_path / "output").read_text().split(), STUCK, every=0.02)
+        _wait_received(tmp_path / "output", 0, signal.SIGUSR1)
         outer.communicate(b"7\n", timeout=STUCK)
         assert outer.returncode == 7
+
+
+def test_no_signal_is_lost_behind_others(tmp_path: Path) -> None:
+    output = tmp_path / "output"
+    with _container(output) as (_outer, first):
+        for last in (signal.SIGUSR1, signal.SIGQUIT, signal.SIGTERM) * 100:
+            before = output.stat().st_size
+            for _ in range(2):
+                os.kill(first, signal.SIGUSR2)
+                os.kill(first, signal.SIGHUP)
+                time.sleep(0.0001)
+            os.kill(first, last)
+            _wait_received(output, before, last)
 
 
 def test_a_killed_server_ends_the_container(tmp_path: Path) -> None:

@@ -12,14 +12,17 @@ set -euo pipefail
 # child meanwhile. The first process of a container inherits all orphans, and a JVM would keep them as zombies.
 supervise() {
   local name
+  # A pipe that stays empty, to sleep on without a process.
+  shopt -s lastpipe
+  : | exec 9<> /proc/self/fd/0
   for name in HUP INT QUIT TERM USR1 USR2; do
     # shellcheck disable=SC2064 # The name is meant to expand now.
     trap "[ -n \"\${!:-}\" ] || exit $((128 + $(kill -l $name))); kill -s $name \$! 2> /dev/null || true" $name
   done
   # A background command would ignore these two signals, and have no input.
-  (trap - INT QUIT && exec "$@") <&0 &
-  # A signal interrupts the wait. Ending before the child would kill it, so only its absence ends the loop.
-  while kill -0 $! 2> /dev/null; do wait $! || true; done
+  (trap - INT QUIT && exec "$@") <&0 9<&- &
+  # Bash can drop a signal that closely follows one that interrupted `wait`, so it waits only once the child is gone.
+  while kill -0 $! 2> /dev/null; do read -r -t 0.1 -u 9 || true; done
   wait $!
   exit
 }
