@@ -27,6 +27,7 @@ _REJECTED: dict[_Path, str] = {
     ("client",): "the client library follows from the existing cluster",
     ("profiler",): "the brokers of an existing cluster cannot be profiled",
     ("oracle",): _NO_LOGS,
+    ("consumers", "share"): "no share groups are left on an existing cluster",
     ("topic", "leaders"): "an existing cluster places the replicas itself",
     ("topic", "idle_partitions"): _AS_IT_IS,
     ("limits", "rtt_off"): "no delays are added to an existing cluster",
@@ -102,5 +103,5 @@ def _is_set(data: object, path: _Path) -> bool:
     """Returns True if the path has a value that is neither null nor a switch that is off."""
     for key in path:
         data = data.get(key) if isinstance(data, dict) else None
-    is_off = path[-1] in ("oracle", "swaps", "tls") and BOOLEANS.get(str(data).lower()) is False
+    is_off = path[-1] in ("oracle", "swaps", "tls", "share") and BOOLEANS.get(str(data).lower()) is False
     return data is not None and not is_off

@@ -82,6 +82,7 @@ class Consumers(Strict):
 
     groups: int = Field(1, ge=1, le=MOST_CONSUMERS)
     members: int = Field(1, ge=1, le=MOST_CONSUMERS, description="consumers of each group")
+    share: bool = Field(False, description="they are share groups, which need Kafka 4.2")
 
 
 def _unusable(file: Path) -> str:

@@ -244,6 +244,7 @@ def producers(workload: Workload, mode: Mode, bootstrap: str, seed: int) -> list
         topic_count=workload.topic.count,
         groups=consumers.groups if consumers else None,
         members=consumers.members if consumers else None,
+        share=bool(consumers and consumers.share),
         ready_seconds=_READY_S + (_READY_S_PER_CLIENT * workload.size.clients if is_many else 0),
     )
     if mode.background is None:

@@ -170,6 +170,9 @@ class Workload(Strict):
         for number, mode in enumerate(self.modes):
             if mode.consumer and not self.consume:
                 raise InvalidValue(["modes", number, "consumer"], "nothing is consumed; set `consume` or `consumers`")
+            if mode.transaction_records and self.consumers and self.consumers.share:
+                cause = "share groups would read records before their commit; remove `consumers.share`"
+                raise InvalidValue(["modes", number, "transaction_records"], cause)
             has_one_producer = self.topic.count == self.load.connections == 1
             if mode.transaction_records and (mode.acks in ("0", "1") or not has_one_producer):
                 cause = "transactions need one topic, one connection, and an acks value that waits for followers"

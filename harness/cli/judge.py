@@ -21,7 +21,7 @@ from harness.distribution.locate import KINDS, find
 from harness.judge.check import Build
 from harness.judge.own_workload import own_benchmarks
 from harness.judge.run import judge
-from harness.judge.speed import benchmarks
+from harness.judge.speed import benchmarks, further_benchmarks
 
 _EXIT_CODES = {"passed": Exit.OK, "failed": Exit.FAILED, "unknown": Exit.UNKNOWN}
 
@@ -57,9 +57,10 @@ def judge_build(
         build = replace(build, label=build.home)
     progress.note(f"judging {build.distribution.version} against {base.distribution.version}")
     usual = benchmarks(build, base, jvm)
-    own = own_benchmarks(own_files, usual[0], build.distribution.digest[:8])
-    workloads = [with_lengths(each) for each in (*usual, *own)]
-    folders, suites = judge(build, base, workloads, report.runs_folder(), results, progress)
+    digest = build.distribution.digest[:8]
+    always = [with_lengths(each) for each in (*usual, *own_benchmarks(own_files, usual[0], digest))]
+    further = [with_lengths(each) for each in further_benchmarks(usual[0], digest)]
+    folders, suites = judge(build, base, always, further, report.runs_folder(), results, progress)
     junit_report.write(results, suites | junit_report.UNFINISHED)
     page = report.write(folders, to, progress)
     reported = json.loads(page.with_name("report.json").read_text(encoding="utf-8"))

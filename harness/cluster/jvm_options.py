@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-from harness.common.jvm_flags import QUICK
+from harness.common.jvm_flags import QUICK, coverage_agent
 from harness.distribution.locate import Distribution
 from harness.spec.topology import Node
 
@@ -57,7 +57,7 @@ class JvmOptions:
         if any(map(_COLLECTOR.fullmatch, own)):  # a JVM does not start with two collectors
             flags = [flag for flag in flags if not _COLLECTOR.fullmatch(flag)]
         # Tests read only the current log files, so these must not roll by size.
-        return option_variables(flags, [agent, "-Dkafka.logs.file.size=1024GB", *own]) | {
+        return option_variables(flags, [agent, *coverage_agent(), "-Dkafka.logs.file.size=1024GB", *own]) | {
             "KAFKA_HEAP_OPTS": f"-Xms{node.heap} -Xmx{node.heap}",
             "KAFKA_JMX_OPTS": NO_JMX,
             "EXTRA_ARGS": "-name kafkaServer",  # no log of garbage collections

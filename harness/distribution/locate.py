@@ -65,6 +65,11 @@ class Distribution:
         return list(self._facts.get("changed_sources", []))
 
     @property
+    def changed_lines(self) -> dict[str, dict[str, list[int]]]:
+        """By the name of each of the user's patches, the files that it changes, with their changed lines of code."""
+        return dict(self._facts.get("changed_lines", {}))
+
+    @property
     def _facts(self) -> dict[str, Any]:
         file = self.home / "rackspan.json"
         return dict(json.loads(file.read_text(encoding="utf-8"))) if file.is_file() else {}

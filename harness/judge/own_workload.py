@@ -5,13 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from harness.benchmark.campaign import merged
-from harness.benchmark.workload import Workload, checked, document
+from harness.benchmark.workload import Workload, document
 from harness.common.errors import usage_error
-from harness.input_files.located import overlaid
-
-_INHERITED = {"cluster", "topic", "client", "profiler", "record", "limits", "blocks"}
-_OF_VERDICT = {"name", "role", "label", "distribution", "topic"}
+from harness.judge.speed import varied
 
 
 def own_benchmarks(files: Sequence[str], like: Workload, digest: str) -> list[Workload]:
@@ -23,15 +19,9 @@ def own_benchmarks(files: Sequence[str], like: Workload, digest: str) -> list[Wo
     for path, data in map(document, files):
         modes = _modes(data, str(path))
         assert isinstance(data, dict)
-        written = overlaid(like.model_dump(include=_INHERITED, exclude_unset=True), data)
         for mode in modes:
-            sides = [side.model_dump(include=_OF_VERDICT) for side in like.modes]
-            # The verdict's topic settings fit only its own topic.
-            sides = [side | {"topic": {}} for side in sides] if "topic" in data else sides
             name = str(mode.get("name") or data.get("name") or "load")[:22].rstrip("-")
-            own = {key: value for key, value in mode.items() if key not in ("name", "role", "label")}
-            change = {"name": f"own-{len(found) + 1}-{name}-{digest}", "modes": [merged(side, own) for side in sides]}
-            found.append(checked(overlaid(written, change), str(path)))
+            found.append(varied(like, data, mode, f"own-{len(found) + 1}-{name}-{digest}", str(path)))
             if found[-1].fault or found[-1].cluster.backend != "local":
                 observed = "it has a `fault`" if found[-1].fault else "its backend is not local"
                 do = "remove that, or run it with `rackspan bench --distribution`"

@@ -14,18 +14,28 @@ from harness.benchmark.workload import Workload
 from harness.common.errors import RackspanError
 from harness.common.junit_report import Case
 from harness.common.progress import Progress
-from harness.judge import applicable_tests
+from harness.judge import applicable_tests, microbenchmarks
 from harness.judge.check import Build, Result
 from harness.judge.checked_load import check_load
+from harness.judge.coverage.recording import FAULTS, TESTS, recording
 from harness.run_folder.run_folder import RunFolder
 
-_LOAD = "Load with faults"
+_LOAD, _JMH = "Load with faults", "JMH benchmarks in the patches"
 
 
 def judge(
-    build: Build, base: Build, benchmarks: Sequence[Workload], runs: Path, results: Path, progress: Progress
+    build: Build,
+    base: Build,
+    benchmarks: Sequence[Workload],
+    further: Sequence[Workload],
+    runs: Path,
+    results: Path,
+    progress: Progress,
 ) -> tuple[list[Path], dict[str, list[Case]]]:
-    """Returns the run folders, with that of the checks first, and the tests of each check. Logs go to `results`."""
+    """Returns the run folders, with that of the checks first, and the tests of each check. Logs go to `results`.
+
+    The `further` benchmarks run only if they reach changed code that the others do not.
+    """
     suites: dict[str, list[Case]] = {}
     tests: dict[str, Callable[[], Result]] = {
         "Tests in the patches": partial(applicable_tests.of_patches, build, results / "patch-tests", progress),
@@ -54,16 +64,34 @@ def judge(
             run.update(spec=run.manifest["spec"] | {"checks": checks})
             return result
 
+        def failed_load(workload: Workload, error: RackspanError | KafkaException) -> None:
+            record(f"Load {workload.name}", _unknown(error))
+
         folders = [run.path]
-        if record(_LOAD, check_load(build, base, runs, results / "load", progress)).state == "failed":
-            # They would wait for their timeouts, and the speed of an unsafe broker means nothing.
-            record("Tests and benchmarks", Result("skipped", "not run, because the load with faults failed"))
-            return folders, suites
-        for name, test in tests.items():
-            try:
-                record(name, test())
-            except RackspanError as e:
-                record(name, _unknown(e))
+        with recording(build.distribution, results / "coverage.log") as coverage:
+            with coverage.of(FAULTS):
+                load = check_load(build, base, runs, results / "load", progress)
+            if record(_LOAD, load).state == "failed":
+                # They would wait for their timeouts, and the speed of an unsafe broker means nothing.
+                record("Tests and benchmarks", Result("skipped", "not run, because the load with faults failed"))
+                return folders, suites
+            with coverage.of(TESTS):
+                for name, test in tests.items():
+                    try:
+                        record(name, test())
+                    except RackspanError as e:
+                        record(name, _unknown(e))
+            benchmarks = coverage.choose_benchmarks(benchmarks, further, progress, failed_load)
+            if microbenchmarks.has_microbenchmarks(build):
+                covered = partial(coverage.of_benchmark, microbenchmarks.NAME)
+                try:
+                    check, timed = microbenchmarks.run_microbenchmarks(build, base, results, progress, covered)
+                except RackspanError as e:
+                    check, timed = _unknown(e), []
+                record(_JMH, check)
+                run.update(spec=run.manifest["spec"] | {"microbenchmarks": timed})
+            found = {"patches": coverage.rows(), "benchmarks": [each.name for each in benchmarks]}
+            run.update(spec=run.manifest["spec"] | found)
         for workload in benchmarks:
             try:
                 folders.append(run_bench(runs, workload, campaign=campaign, progress=progress))

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from typing import Any, Literal
 
+from harness.benchmark.campaign import merged
 from harness.benchmark.workload import OWN_CLIENT, Workload, checked
+from harness.input_files.located import overlaid
 from harness.judge.check import Build
 from harness.spec.rackspan_level import formatted_level
 
@@ -25,6 +27,36 @@ _THROUGHPUT: dict[str, Any] = {
     "ramp": {"rates": [100, 10_000_000], "answered": 0.1},
     "blocks": {"rounds": 12, "spare": 0, "seconds": 1, "settle": 0.15, "warmup": 0, "warmup_in_turns": 8},
 }
+# Each is a sentence, keys of the workload and keys of its modes. Loads with the same cluster follow each other.
+_FURTHER: dict[str, tuple[str, dict[str, Any], dict[str, Any]]] = {
+    "transactions": (
+        "A producer commits ten transactions a second, and a consumer reads the committed records.",
+        {},
+        {"transaction_records": 31, "settings": {"retry.backoff.ms": 10}},
+    ),
+    **{
+        f"{protocol}-groups": (
+            f"A group with the protocol `{protocol}` reads the records, and commits its offsets ten times a second.",
+            {"consumers": {"members": 1}},
+            {"consumer": {"group.protocol": protocol, "auto.commit.interval.ms": 100}},
+        )
+        for protocol in ("consumer", "classic")
+    },
+    "share-groups": (
+        "A share group of two members reads the records.",
+        {"consumers": {"members": 2, "share": True}},
+        {},
+    ),
+    "compaction": (
+        "A producer writes to a topic whose segments are compacted twice a second.",
+        {},
+        {
+            "topic": {"cleanup.policy": "compact", "segment.ms": 500, "min.cleanable.dirty.ratio": 0.01},
+            "broker": {"log.cleaner.backoff.ms": 100},
+        },
+    ),
+    "tls": ("The clients connect over SASL_SSL to brokers with an authorizer.", {}, {"tls": True}),
+}
 # No block is discarded because the machine was busy. The control measures that noise instead.
 _LIMITS = {"cpu_busy": 1, "steal": 1, "send_lag_p99_ms": 60_000}
 # At full speed the brokers would otherwise fill a small disk.
@@ -37,6 +69,8 @@ _TOPIC = {
 # No smaller difference can become clear, so it needs no explanation.
 _PROFILED_FROM = 1.07
 _BROKER = {"log.retention.check.interval.ms": 5000}
+_INHERITED = {"cluster", "topic", "client", "profiler", "record", "limits", "blocks"}
+_OF_VERDICT = {"name", "role", "label", "distribution", "topic"}
 
 
 def benchmarks(build: Build, base: Build, jvm: Literal["quick", "full"]) -> list[Workload]:
@@ -75,3 +109,25 @@ def benchmarks(build: Build, base: Build, jvm: Literal["quick", "full"]) -> list
     # A report lists the earlier runs of the same name, which concern only the same build.
     digest = build.distribution.digest[:8]
     return [checked(shared | own | {"name": f"{own['name']}-{digest}"}, own["name"]) for own in (_LATENCY, _THROUGHPUT)]
+
+
+def further_benchmarks(latency: Workload, digest: str) -> list[Workload]:
+    """The latency with each feature that the plain benchmarks do not use."""
+    plain = {key: _LATENCY[key] for key in ("load", "consume")}
+    return [
+        varied(latency, plain | data | {"about": about}, mode, f"{name}-{digest}", name)
+        for name, (about, data, mode) in _FURTHER.items()
+    ]
+
+
+def varied(like: Workload, data: dict[str, Any], mode: dict[str, Any], name: str, where: str) -> Workload:
+    """The workload `data`, in which the three builds of `like` take turns with the keys of `mode`.
+
+    The sections that it leaves out are those of `like`. Raises RackspanError (exit code 2).
+    """
+    written = overlaid(like.model_dump(include=_INHERITED, exclude_unset=True), data)
+    sides = [side.model_dump(include=_OF_VERDICT) for side in like.modes]
+    # The verdict's topic settings fit only its own topic.
+    sides = [side | {"topic": {}} for side in sides] if "topic" in data else sides
+    own = {key: value for key, value in mode.items() if key not in ("name", "role", "label")}
+    return checked(overlaid(written, {"name": name, "modes": [merged(side, own) for side in sides]}), where)

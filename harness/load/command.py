@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from harness.common.errors import environment_error
+from harness.common.jvm_flags import coverage_agent
 from harness.common.paths import project_root
 
 MAIN_CLASS = "io.rackspan.load.LoadMain"
@@ -35,7 +36,7 @@ def java_command(
 
     ``jars`` come last on the class path, so that a copy of kafka-clients in one of them has no effect.
     """
-    return [java, *jvm, "-cp", ":".join(map(str, [jar, libs / "*", *jars])), MAIN_CLASS, *args]
+    return [java, *jvm, *coverage_agent(), "-cp", ":".join(map(str, [jar, libs / "*", *jars])), MAIN_CLASS, *args]
 
 
 def topic_names(first: str, count: int) -> tuple[str, ...]:
@@ -66,6 +67,7 @@ class Produce:
     `consume_from`: the process reads the committed copies of its records from that topic.
     `topic_count` topics with equally many partitions take the records in turn, each with `connections` producers.
     With `groups`, the process reads each topic with so many consumer groups, of `members` consumers each.
+    With `share`, these are share groups.
     """
 
     producer: str
@@ -105,6 +107,7 @@ class Produce:
     topic_count: int = 1
     groups: int | None = None
     members: int | None = None
+    share: bool = False
     consumer_properties: Mapping[str, str] = field(default_factory=dict)
 
     @property
@@ -161,6 +164,7 @@ class Produce:
             "consume-from": self.consume_from,
             "groups": self.groups,
             "members": self.members,
+            "share": "yes" if self.share else None,
         }
         of_consumers = _properties(self.consumer_properties, "--consumer-property")
         return ["produce", *_flags(options), *_properties(self.properties), *of_consumers]

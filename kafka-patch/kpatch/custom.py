@@ -101,11 +101,16 @@ def named_paths(up: Upstream) -> set[str]:
 
 
 def apply(
-    tree: Path, up: Upstream, progress: Callable[[str], None], cause: Callable[[str, diffs.Hunk], str] | None = None
+    tree: Path,
+    up: Upstream,
+    progress: Callable[[str], None],
+    cause: Callable[[str, diffs.Hunk], str] | None = None,
+    applied: Callable[[Path], None] = lambda patch: None,
 ) -> dict[Path, set[str]]:
     """Applies the custom patches to the files of a git repository. Returns the paths that each one changes.
 
-    `cause` says why a hunk does not fit the file with a path. Raises KpatchError.
+    `cause` says why a hunk does not fit the file with a path. `applied` is called after each patch.
+    Raises KpatchError.
     """
     assert up.custom
     changed, has_effect = {}, bool(up.custom.libraries)
@@ -123,6 +128,7 @@ def apply(
             base = " with Rackspan's patches (`rackspan patch apply`)" if up.custom.on == "rackspan" else ""
             todo = f"Make the patch with context lines, against {up.name} {up.version}{base}"
             raise KpatchError(f"{file.name} does not apply", observed, todo) from None
+        applied(file)
         changed[file] = {name for c in inside for name in (None if c.is_copy else c.old, c.new) if name}
         has_effect |= bool(inside or outside[Outside.TEST])
         progress(f"{file.name}: {len(changed[file])} file(s) changed")

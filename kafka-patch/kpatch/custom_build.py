@@ -12,13 +12,17 @@ from pathlib import Path
 
 from kpatch import affected, custom, dist, files, incremental, libraries, patched, paths, schemas, upstream
 from kpatch import compile as compiler
+from kpatch.changed_lines import ChangedLines, Lines
 from kpatch.errors import KpatchError
 from kpatch.git import git
 from kpatch.origins import Origins, is_resource
 from kpatch.program import SOURCE_SUFFIXES, Program, artifact_of, read_jars, write_files
 
 _TREE, _CLASSES = paths.BUILD / "kafka-src", paths.BUILD / "kafka-classes"
-_STEPS = ("custom", "custom_build", "diffs", "dist", "files", "hunks", "layout", "libraries", "origins", "schemas")
+_STEPS = (
+    *("changed_lines", "custom", "custom_build", "diffs", "dist", "files", "hunks", "layout", "libraries"),
+    *("origins", "schemas"),
+)
 
 
 def inputs() -> str:
@@ -105,6 +109,7 @@ def _contents(up: upstream.Upstream, progress: compiler.Progress) -> dist.Conten
     changed = sorted(_differing(before, after))
     facts = {
         "changed_sources": [path for path in changed if path.endswith(SOURCE_SUFFIXES)],
+        "changed_lines": {file.name: lines for file, lines in by_patch.items()},
         "changed_resources": [path for path in changed if not path.endswith(SOURCE_SUFFIXES)],
         "patches_by_module": {
             artifact: [dist.patch_name(up.custom, f) for f, names in by_patch.items() if artifact in _modules(names)]
@@ -150,18 +155,17 @@ def _base(up: upstream.Upstream, progress: compiler.Progress) -> tuple[dict[str,
     return patched.sources(up, _TREE), patched.classes(up, _TREE, _CLASSES)
 
 
-def _patched(
-    up: upstream.Upstream, progress: compiler.Progress
-) -> tuple[dict[str, bytes | None], dict[Path, set[str]]]:
-    """The new content of the files that the patches change, or None for deleted ones, and the files of each patch."""
+def _patched(up: upstream.Upstream, progress: compiler.Progress) -> tuple[dict[str, bytes | None], dict[Path, Lines]]:
+    """The new content of the files that the patches change, or None for deleted ones, and the lines of each patch."""
     origins = Origins(up, custom.named_paths(up))
     with tempfile.TemporaryDirectory(prefix="kpatch-") as scratch:
         tree = Path(scratch)
         git(tree, "init", "-q")
         write_files(origins.files, tree)
-        by_patch = custom.apply(tree, up, progress, origins.cause)
-        named = {path for names in by_patch.values() for path in names}
-        return {path: (tree / path).read_bytes() if (tree / path).is_file() else None for path in named}, by_patch
+        lines = ChangedLines(tree)
+        named = set[str]().union(*custom.apply(tree, up, progress, origins.cause, lines.applied).values())
+        contents = {path: (tree / path).read_bytes() if (tree / path).is_file() else None for path in named}
+        return contents, lines.by_patch()
 
 
 def _users_of_libraries(

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from dataclasses import asdict
+from statistics import median
 from typing import Any
 
 from spark_analysis.report import causes, words
+from spark_analysis.statistics.stats import signed_rank_ratio
 from spark_analysis.statistics.verdict_words import IMPROVED, NOISY, NOT_ENOUGH, NOT_SHOWN, REGRESSED, WITHIN_NOISE
 
 BETTER, WORSE, SAME, UNKNOWN = "better", "worse", "no clear difference", "inconclusive"
@@ -34,6 +37,16 @@ def measures(data: dict[str, Any]) -> Iterator[Row]:
             row["explanation"] = causes.explanation(profile, **asked)
             row["first_cause"] = next(iter(causes.causes(profile, **asked)), "")
         yield row
+
+
+def microbenchmark(timed: Row) -> Row:
+    """The row of a JMH method. Each round has new JVMs, so the interval contains the noise."""
+    ours, theirs = (timed["nanoseconds"][side] for side in ("build", "base"))
+    name = f"time of {timed['name']}" + (f" with {', '.join(timed['parameters'])}" if timed["parameters"] else "")
+    found = signed_rank_ratio([own / other for own, other in zip(ours, theirs, strict=True)])
+    ratio = found and asdict(found) | {"noise": 1.0, "verdict": WITHIN_NOISE}
+    row = _row(name, ratio or None, [f"{words.short(median(times))} ns" for times in (ours, theirs)])
+    return row | {"noise": None, "required": False, "explanation": "", "first_cause": ""}
 
 
 def _measures(data: dict[str, Any]) -> Iterator[Row]:

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from spark_analysis.report import build_speed, words
+from spark_analysis.report import build_coverage, build_speed, words
 from spark_analysis.report.build_speed import BETTER, PRICE, SAME, WORSE
 from spark_analysis.report.checks_raw import CHECKS
 from spark_analysis.statistics.success import MARGIN
@@ -20,7 +19,7 @@ Row = dict[str, Any]
 
 
 def judged(parts: Sequence[Row]) -> Row | None:
-    """The `verdict`, `checks` and `measures` of the last build that these runs checked, and the same as `lines`."""
+    """The `verdict`, `checks`, `patches` and `measures` of the last build that these runs checked, also as `lines`."""
     run = next((part for part in reversed(parts) if part["kind"] == CHECKS), None)
     if run is None:
         return None
@@ -30,22 +29,31 @@ def judged(parts: Sequence[Row]) -> Row | None:
     if all(check["state"] in (PASSED, "skipped") for check in checks):
         checks += _gaps(run, benchmarks)
     measures = [row for data in benchmarks for row in _measures(data)]
-    state, text = _verdict(spec["build"]["label"], spec["base"]["label"], checks, measures)
+    measures += map(build_speed.microbenchmark, spec.get("microbenchmarks", []))
+    patches = build_coverage.patches(spec)
+    state, text = _verdict(spec["build"]["label"], spec["base"]["label"], checks, measures, patches)
     return {
         "build": spec["build"],
         "base": spec["base"],
         "verdict": {"state": state, "mark": MARKS[state], "text": text},
         "checks": [check | {"mark": MARKS[check["state"]]} for check in checks],
+        "patches": patches,
         "measures": measures,
         "method": _method(benchmarks),
-        "lines": [*(line for check in checks for line in _check_lines(check)), *_measure_lines(measures)],
+        "lines": [
+            *(line for check in checks for line in _check_lines(check)),
+            *build_coverage.lines(patches),
+            *_measure_lines(measures),
+        ],
     }
 
 
 def _measures(data: Row) -> list[Row]:
-    """The measures of a benchmark. Those of a user's workload name it."""
-    own = re.fullmatch(r"own-\d+-(.+)", words.short_name(data["workload"]["name"]))
-    return [row | {"name": f"{row['name']} with {own[1]}"} if own else row for row in build_speed.measures(data)]
+    """The measures of a benchmark. Those of a further load name it."""
+    name = data["workload"]["name"]
+    is_plain = words.short_name(name) in ("latency", "throughput", name)
+    load = "" if is_plain else f" with {build_coverage.load_name(name)}"
+    return [row | {"name": row["name"] + load} for row in build_speed.measures(data)]
 
 
 def _failed_records(data: Row) -> Iterator[Row]:
@@ -71,7 +79,9 @@ def _check(name: str, state: str, summary: str) -> Row:
     return {"name": name, "state": state, "summary": summary, "details": []}
 
 
-def _verdict(build: str, base: str, checks: Sequence[Row], measures: Sequence[Row]) -> tuple[str, str]:
+def _verdict(
+    build: str, base: str, checks: Sequence[Row], measures: Sequence[Row], patches: Sequence[Row]
+) -> tuple[str, str]:
     def named(state: str) -> list[str]:
         return [f"{check['name']}: {check['summary']}." for check in checks if check["state"] == state]
 
@@ -94,11 +104,14 @@ def _verdict(build: str, base: str, checks: Sequence[Row], measures: Sequence[Ro
     causes = dict.fromkeys(f"Speed: {row['cause']}." for row in undecided)
     if unknown := [*named(UNKNOWN), *causes]:
         return UNKNOWN, f"There is no verdict on {build}. {' '.join(unknown)}"
+    caveats = build_coverage.caveats(patches) + _hidden(measures)
     if better:
         price = f" In return, {changes(PRICE)}." if changes(PRICE) else ""
         faster = f"is faster than {base}: {better}.{why(BETTER)}"
-        return PASSED, f"{build} passed all checks, and {faster}{price}{_hidden(measures)}"
-    return PASSED, f"{build} passed all checks, and is not clearly slower or faster than {base}.{_hidden(measures)}"
+        return PASSED, f"{build} passed all checks, and {faster}{price}{caveats}"
+    if build_coverage.is_unmeasured(patches):
+        return PASSED, f"{build} passed all checks. Its speed was not measured, because no benchmark runs its changes."
+    return PASSED, f"{build} passed all checks, and is not clearly slower or faster than {base}.{caveats}"
 
 
 def _hidden(measures: Sequence[Row]) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from spark_analysis.report import causes, words
+from spark_analysis.report import build_coverage, causes, words
 from spark_analysis.report.markdown_table import heading, items, paragraph, table
 from spark_analysis.report.scorecard import table as scorecard_table
 
@@ -46,7 +46,11 @@ def _build(judged: dict[str, Any]) -> str:
         for row in judged["measures"]
     ]
     why = items(f"{row['name']}: {row['explanation']}" for row in judged["measures"] if row["explanation"])
-    parts = [table(["check", "result"], checks), table(head, speed) if speed else "", why, paragraph(judged["method"])]
+    patches = judged["patches"]
+    parts = [table(["check", "result"], checks)]
+    parts += [table(list(build_coverage.HEAD), [row["cells"] for row in patches])] if patches else []
+    parts += [items(f"{row['subject']}: {row['not_run']}" for row in patches if row["not_run"])]
+    parts += [table(head, speed) if speed else "", why, paragraph(judged["method"])]
     return "\n\n".join(filter(None, parts))
 
 

@@ -229,7 +229,8 @@ def load_title(workload: dict[str, Any]) -> str:
         records = f"{' to '.join(f'{rate:,.10g}' for rate in rates)} records/s{size}"
     parts = [f"{short_name(workload['name'])}: {records}"]
     if workload.get("consume"):
-        parts.append("with consumer groups" if workload.get("consumers") else "with a consumer")
+        groups = workload.get("consumers")
+        parts.append(f"with {'share' if groups.get('share') else 'consumer'} groups" if groups else "with a consumer")
     if fault := workload.get("fault"):
         parts.append(f"with brokers {'paused' if fault['how'] == 'pause' else 'killed'}")
     return ", ".join(parts)

@@ -22,13 +22,14 @@ LOAD = {"name": "Load with faults", "state": "passed", "summary": "all 9 records
 LOST = LOAD | {"state": "failed", "summary": "it lost acknowledged records (3 lost-write)", "details": ["<b>a log</b>"]}
 
 
-def checks_run(path, *checks, benchmarks=("made",)):
+def checks_run(path, *checks, benchmarks=("made",), **more):
     spec = {
         "campaign": CAMPAIGN,
         "build": {"label": "acme", "version": "rackspan-acme-1"},
         "base": {"label": "Rackspan", "version": "rackspan-1"},
         "benchmarks": list(benchmarks),
         "checks": list(checks),
+        **more,
     }
     return folder(path / "checks", acks=[], events=[], kind="checks", name="checks", spec=spec)
 
@@ -131,6 +132,61 @@ def test_a_failed_check_outweighs_any_gain_and_opens_the_page(tmp_path, faster):
     body = Text(page[page.index("<body>") :]).text
     assert " ".join(body.split()).startswith(f"acme compared with Rackspan ✗ {text}") and "<b>a log</b>" in body
     assert summary(made).startswith(f"- **✗ {text}**") and "| median latency |" in summary(made)
+
+
+def patch(subject, lines, timed, changes_archive=True):
+    return {
+        "subject": subject,
+        "changes_archive": changes_archive,
+        "lines": lines,
+        "ran": {"tests": min(lines, 2), "faults": 0, "benchmarks": timed},
+        "benchmarks": ["share-groups-0a1b2c3d"] if timed else [],
+        "methods_not_run": ["Quota.find"] if lines > 2 else [],
+    }
+
+
+UNREACHED, REACHED = patch("<i>Quotas</i>", 7, 0), patch("Shares", 2, 1)
+
+
+@pytest.mark.parametrize(
+    ("patches", "latency", "text"),
+    [
+        ([UNREACHED, patch("Test", 0, 0, False)], 1, "acme passed all checks. Its speed was not measured, because"),
+        ([UNREACHED, REACHED], 1, 'than Rackspan. The speed of "<i>Quotas</i>" was not measured'),
+        ([UNREACHED] * 5 + [REACHED], 0.5, '"<i>Quotas</i>" and 2 other patches was not measured'),
+        ([patch("Limit", 0, 0)], 1, 'It is not known whether a benchmark reaches "Limit"'),
+        ([UNREACHED], 2, "acme is slower than Rackspan"),
+    ],
+)
+def test_the_verdict_says_what_no_benchmark_reaches(tmp_path, faster, patches, latency, text):
+    found = verdict(checks_part(tmp_path, LOAD, patches=patches), with_median(faster, around(latency), 1.02))
+    assert text in found[1] and "Shares" not in found[1]
+
+
+@pytest.mark.parametrize(
+    ("times", "state", "text"),
+    [
+        (around(300), "failed", "slower than Rackspan: time of Quota.find with users=9 is 3.04 times as high (304 ns"),
+        (around(50), "passed", "is faster than Rackspan: time of Quota.find with users=9 is 49 % lower"),
+        ([*around(300, rounds=5), 100], "passed", "is not clearly slower or faster"),
+    ],
+    ids=["slower", "faster", "one JVM is as fast"],
+)
+def test_a_jmh_benchmark_is_part_of_the_verdict(tmp_path, faster, times, state, text):
+    timed = {"name": "Quota.find", "parameters": ["users=9"], "nanoseconds": {"build": times, "base": [100] * 6}}
+    parts = [checks_part(tmp_path, LOAD, microbenchmarks=[timed]), with_median(faster, around(1), 1.02)]
+    found = verdict(*parts)
+    assert found[0] == state and text in found[1]
+    assert "<td>time of Quota.find with users=9</td>" in render.page(document.build(parts, []))
+
+
+def test_the_page_lists_each_patch_with_its_coverage(tmp_path, faster):
+    made = document.build([checks_part(tmp_path, LOAD, patches=[UNREACHED, REACHED]), faster], [])
+    assert [row["speed"] for row in made["build"]["patches"]] == ["not measured", "measured"]
+    page = render.page(made)
+    body = Text(page[page.index("<body>") :]).text
+    assert all(text in body for text in ("<i>Quotas</i>", "Nothing ran the changes in Quota.find."))
+    assert "| Shares | 2 | 2 | 0 | 1 | measured by share groups |" in summary(made)
 
 
 def test_a_build_that_rejects_records_without_a_fault_fails(tmp_path):

@@ -26,7 +26,7 @@ READ_AHEADS = "kafka_server_ReplicaManager_ProduceReadAheadsPerSec_total"
 SECONDS = 120.0
 RETAINED_BATCHES = 20
 PRODUCER_ID = 4711
-QUOTA = 15_000  # bytes per second
+QUOTA = 12_000  # bytes per second
 RECORD_BYTES = 1000
 # Kafka measures a client's rate over at least ten seconds, so that many requests cannot exceed the quota. The headers
 # of a request take less than 200 bytes.

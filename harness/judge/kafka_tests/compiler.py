@@ -22,10 +22,11 @@ _ERROR = re.compile(r"^(.+?\.(?:java|scala)):(\d+): error: (.*)(?:\n.*\n.*\n +(s
 
 
 def compile_sources(
-    sources: Mapping[Source, bytes], path: Sequence[Path], target: Path, session: Session
+    sources: Mapping[Source, bytes], path: Sequence[Path], target: Path, session: Session, processor: str = ""
 ) -> dict[Source, str]:
     """Compiles as many sources as possible into `target`, and returns the first error of each of the others.
 
+    `processor` names an annotation processor on the class path.
     Raises OutOfTimeError, or RackspanError (exit code 4) if a compiler fails without naming a source.
     """
     target.mkdir(exist_ok=True)
@@ -38,14 +39,14 @@ def compile_sources(
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             module = modules.get(source.module)  # Its tests name the shaded packages as its sources do.
             (folder / name).write_bytes(module.relocated(sources[source]) if module else sources[source])
-        while files and (errors := _compile(sorted(files), [target, *path], folder, session)):
+        while files and (errors := _compile(sorted(files), [target, *path], folder, session, processor)):
             # An error in another file comes from one of Rackspan's own test helpers, which javac finds itself.
             named = errors.keys() & files.keys() or set(files)
             rejected |= {files.pop(name): errors.get(name) or next(iter(errors.values())) for name in sorted(named)}
     return rejected
 
 
-def _compile(files: list[str], path: list[Path], folder: Path, session: Session) -> dict[str, str]:
+def _compile(files: list[str], path: list[Path], folder: Path, session: Session, processor: str) -> dict[str, str]:
     """Writes the classes to the first entry of the class path. Returns the first error of each file."""
     common = ["-encoding", "UTF-8", "-d", str(path[0]), "-cp", os.pathsep.join(map(str, path))]
     if any(file.endswith(".scala") for file in files):
@@ -56,8 +57,9 @@ def _compile(files: list[str], path: list[Path], folder: Path, session: Session)
             return errors
     java = [file for file in files if file.endswith(".java")]
     javac = [jdk_tool("javac"), *(f"-J{option}" for option in ("-XX:+UseSerialGC", "-Duser.language=en", *BRIEF))]
+    javac += ["-processor", processor] if processor else ["-proc:none"]
     # Like Kafka's build, keep the names of parameters: some tests read them from their own display name.
-    javac += ["-proc:none", "-g", "-parameters", "-sourcepath", str(project_root() / "kafka-patch/src/test/java")]
+    javac += ["-g", "-parameters", "-sourcepath", str(project_root() / "kafka-patch/src/test/java")]
     return _run("javac", [*javac, "-nowarn", *common, *java], folder, session) if java else {}
 
 

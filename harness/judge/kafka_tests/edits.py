@@ -104,7 +104,8 @@ def _test_changes(file: Path, published: PublishedTests, edits: Edits) -> list[d
         path = new or old or ""
         if not _TEST_PATH.fullmatch(path):
             if _OTHER_TESTS.fullmatch(path):
-                edits.unusable[path] = "only JUnit tests are run"
+                is_timed = path.startswith("jmh-benchmarks/src/")
+                edits.unusable[path] = "the verdict has a step for JMH" if is_timed else "only JUnit tests are run"
         elif any({"..", ".git", ""} & set(name.split("/")) for name in (old, new) if name):
             edits.errors[path] = f"{file.name} names a file outside the repository"
         elif old and not _TEST_PATH.fullmatch(old):

@@ -13,6 +13,7 @@ import tempfile
 from collections.abc import Collection
 from pathlib import Path
 
+from harness.common.jvm_flags import coverage_agent
 from harness.common.paths import project_root
 from harness.distribution.locate import Distribution, find
 from harness.judge.kafka_tests.classes import selection
@@ -146,6 +147,7 @@ class Trial:
         path = self._overlay.class_path(distribution, self._module) + self._overlay.thread_namer(self._internal_name)
         options = [f"--add-opens=java.base/java.{package}=ALL-UNNAMED" for package in _OPENED]
         options += () if self._listed.own_limit(self._name) and not methods else BRIEF
+        options += coverage_agent()
         if self._module == OWN_MODULE:
             path.insert(2, project_root() / "kafka-patch/src/test/resources")
             official = [*libraries(find("stock")), *self._overlay.tests.class_path("")]

@@ -122,7 +122,9 @@ def test_the_manual_leads_from_a_harmless_patch_to_its_verdict_and_its_package(i
     assert label in subprocess.check_output([archive.with_suffix("") / "bin/rackspan-kafka.sh", "--version"], text=True)
 
     document = reported(succeed(installed, *run))
-    assert document["verdict"]["text"].startswith("acme passed all checks, and is not clearly slower or faster")
+    assert document["verdict"]["text"].startswith("acme passed all checks")
+    (at_start,) = (patch for patch in document["build"]["patches"] if patch["ran"]["faults"] and patch["lines"])
+    assert at_start["speed"] == "not measured" and "was not measured" in document["verdict"]["text"]
     assert [check["state"] for check in document["build"]["checks"]] == ["passed"] * 4
 
     succeed(installed, *up)

@@ -128,7 +128,8 @@ def test_the_build_its_base_and_the_control_have_equal_clusters_of_their_own(tmp
 
 def test_a_failed_load_ends_the_run_and_is_recorded(monkeypatch, tmp_path, acme, base):
     monkeypatch.setattr(run, "check_load", lambda *_: Result("failed", "it lost acknowledged records"))
-    (folder,), suites = run.judge(acme, base, benchmarks(acme, base, "quick"), tmp_path / "runs", tmp_path, Progress())
+    workloads = benchmarks(acme, base, "quick")
+    (folder,), suites = run.judge(acme, base, workloads, [], tmp_path / "runs", tmp_path, Progress())
     manifest = json.loads((folder / "manifest.json").read_text())
     assert [check["state"] for check in manifest["spec"]["checks"]] == ["failed", "skipped"]
     assert [case.state for cases in suites.values() for case in cases] == ["failed", "skipped"]

@@ -71,6 +71,15 @@ def test_each_group_reads_each_record_of_each_topic_once(broker: Broker, tmp_pat
     assert sorted(column(stored, "seq")) == list(range(2, 90, 3))
 
 
+def test_a_share_group_reads_only_the_new_records_and_each_once(broker: Broker, tmp_path: Path) -> None:
+    produce(broker, tmp_path, broker.topic("shared", 2), rate=20, duration=1)
+    spec = Produce("p1", broker.bootstrap, "shared", tmp_path / "new.bin", 90, 1, groups=1, members=2, share=True)
+    with client(broker, replace(spec, ready_seconds=120, close_seconds=60), tmp_path) as running:
+        assert running.finish(240)["consumed_by_group"] == [90]
+    place = ["seq", "partition", "offset"]
+    assert read_polls(spec.consumers["p1.1"], "p1.1").select(place).sort_by("seq") == read_acks(spec.out).select(place)
+
+
 def test_keys_in_turn_repeat_their_partitions(broker: Broker, tmp_path: Path) -> None:
     options = {"rate": 100, "duration": 1, "spread": "sticky", "keys": "round-robin", "key_count": 10}
     Topics(broker.bootstrap).wait_served(broker.topic("in-turn", 4), 4, 60)

@@ -86,6 +86,7 @@ def stock_broker(folder: Path, clients: ResidentClient) -> Iterator[Broker]:
         f"listeners=PLAINTEXT://{host}:9092,CONTROLLER://{host}:9093\ncontroller.listener.names=CONTROLLER\n"
         f"log.dirs={folder}/data\noffsets.topic.replication.factor=1\n"
         "transaction.state.log.replication.factor=1\ntransaction.state.log.min.isr=1\nlog.cleaner.dedupe.buffer.size=8388608\n"
+        "share.coordinator.state.topic.replication.factor=1\nshare.coordinator.state.topic.min.isr=1\n"
     )
     stock = find("stock")
     env = os.environ | tool_environment("stock", str(folder))

@@ -20,7 +20,7 @@ record ProduceSettings(String producer, List<String> topics, Path out, Path stop
                        boolean poisson, long seed, int size, int connections, boolean closedLoop, String spread, double readySeconds,
                        double closeSeconds, boolean control, boolean startPaused, boolean histogram, boolean consume,
                        int transactionRecords, int abortEvery, Properties kafka, CommandConfig commandConfig,
-                       Keys keys, Values values, String consumeFrom, int groups, int members,
+                       Keys keys, Values values, String consumeFrom, int groups, int members, boolean share,
                        Map<String, String> consumerProperties) {
 
     static final int MAX_PRODUCER_NAME = 31;
@@ -93,6 +93,7 @@ record ProduceSettings(String producer, List<String> topics, Path out, Path stop
             .help("Consume each topic in this process with so many consumer groups.");
         parser.addArgument("--members").type(OptionTypes.integer(MAX_CONSUMERS)).setDefault(1).metavar("N")
             .help("Consumers of each group.");
+        parser.addArgument("--share").choices("no", "yes").setDefault("no").help("The groups are share groups.");
         parser.addArgument("--consumer-property").action(Arguments.append()).metavar("KEY=VALUE")
             .type(OptionTypes.matching("(?s)[^=]+=.*", "it as KEY=VALUE"))
             .help("A setting of the consumers in this process; may be repeated.");
@@ -143,7 +144,7 @@ record ProduceSettings(String producer, List<String> topics, Path out, Path stop
                 || options.get("groups") != null,
             orZero(options.getInt("transaction_records")), orZero(options.getInt("abort_every")), kafka(options, file), file,
             new Keys(options), new Values(options), options.getString("consume_from"),
-            orZero(options.getInt("groups")), options.getInt("members"),
+            orZero(options.getInt("groups")), options.getInt("members"), options.getString("share").equals("yes"),
             OptionTypes.properties(options, "consumer_property"));
         settings.checkTopicsAndGroups(parser);
         int least = Payload.minimumSize(settings.producer);
@@ -181,8 +182,8 @@ record ProduceSettings(String producer, List<String> topics, Path out, Path stop
                     + ", which this client's consumer does not know", parser);
             }
         }
-        if (members > 1 && groups == 0) {
-            throw new ArgumentParserException("argument --members: observed without --groups", parser);
+        if ((members > 1 || share) && groups == 0) {
+            throw new ArgumentParserException("argument " + (share ? "--share" : "--members") + ": observed without --groups", parser);
         }
     }
 

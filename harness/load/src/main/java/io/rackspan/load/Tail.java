@@ -33,7 +33,7 @@ final class Tail implements AutoCloseable {
     private final Histograms histograms;
     private final AtomicLongArray consumed;
     private final List<ReadLog> logs = new ArrayList<>();
-    private final List<TailGroup> groups = new ArrayList<>();
+    private final List<TailReaders> groups = new ArrayList<>();
 
     /** Without histograms, every consumed record is written to a file. */
     Tail(ProduceSettings settings, Clock clock, Histograms histograms) {
@@ -54,11 +54,12 @@ final class Tail implements AutoCloseable {
             }
             for (String topic : settings.consumedTopics()) {
                 String id = settings.groups() == 0 ? null : topic + "-group-" + (group + 1) + "-" + run;
-                groups.add(new TailGroup(topic, partitions, id, record -> read(group, record)));
+                TailReaders.Sink sink = record -> read(group, record);
+                groups.add(settings.share() ? TailShareGroup.of(topic, partitions, id, sink) : new TailGroup(topic, partitions, id, sink));
             }
         }
         int clients = 0;
-        for (TailGroup group : groups) {
+        for (TailReaders group : groups) {
             for (int member = 0; member < settings.members(); member++) {
                 group.add(properties(clients++));
             }
@@ -68,7 +69,7 @@ final class Tail implements AutoCloseable {
 
     private void awaitReady() throws IOException {
         long until = System.nanoTime() + (long) (settings.readySeconds() * 1e9);
-        for (TailGroup group : groups) {
+        for (TailReaders group : groups) {
             while (!group.isReady()) {
                 group.check();
                 if (System.nanoTime() > until) {
@@ -93,7 +94,7 @@ final class Tail implements AutoCloseable {
     void await(long records, long timeoutNs) throws IOException {
         long until = System.nanoTime() + timeoutNs;
         do {
-            for (TailGroup group : groups) {
+            for (TailReaders group : groups) {
                 group.check();
             }
             LockSupport.parkNanos(1_000_000);
@@ -131,8 +132,8 @@ final class Tail implements AutoCloseable {
     @Override
     public void close() throws IOException {
         long until = System.nanoTime() + CLOSE_NS;
-        groups.forEach(TailGroup::stop);
-        for (TailGroup group : groups) {
+        groups.forEach(TailReaders::stop);
+        for (TailReaders group : groups) {
             group.join(until);
         }
         for (ReadLog log : logs) {

@@ -13,42 +13,27 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Properties;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.IntStream;
 
-/** The consumers that share one topic, each on a thread of its own: the members of a group, or one without a group. */
-final class TailGroup {
+/** The members of a consumer group, or one consumer without a group. */
+final class TailGroup extends TailReaders {
 
     private static final Duration STARTING_POLL = Duration.ofMillis(100);
-    // Hundreds of idle consumers must not take CPU time from the mode that is measured. Stopping wakes them up.
-    private static final Duration POLL = Duration.ofSeconds(5);
 
-    /** Takes the records of all members, from their threads. */
-    interface Sink {
-        void read(ConsumerRecord<byte[], byte[]> record) throws IOException;
-    }
-
-    private final String topic;
-    private final String id;
-    private final Sink sink;
     // The next offset of each partition, or -1. After a rebalance, committed offsets would repeat records.
     private final AtomicLongArray next;
     private final List<Member> members = new ArrayList<>();
     private volatile boolean ready;
-    private volatile boolean stopped;
-    private volatile Exception failure;
 
     /** With a null id, the only member assigns all partitions to itself. */
     TailGroup(String topic, int partitions, String id, Sink sink) {
-        this.topic = topic;
-        this.id = id;
-        this.sink = sink;
+        super(topic, id, sink);
         next = new AtomicLongArray(partitions);
         IntStream.range(0, partitions).forEach(partition -> next.set(partition, -1));
     }
 
-    /** Starts a member with these properties. */
+    @Override
     void add(Properties properties) {
         properties.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, Boolean.toString(id != null));
         if (id != null) {
@@ -59,10 +44,11 @@ final class TailGroup {
         }
         Member member = new Member(new KafkaConsumer<>(properties));
         members.add(member);
-        member.thread.start();
+        start(member::follow);
     }
 
     /** Returns whether all members are in one generation, and have a position in every partition. */
+    @Override
     boolean isReady() {
         List<Share> shares = members.stream().map(member -> member.share).toList();
         ready = shares.stream().allMatch(share -> share.generation >= 0 && share.generation == shares.get(0).generation)
@@ -70,27 +56,9 @@ final class TailGroup {
         return ready;
     }
 
-    /** Throws the failure of a member, if one has failed. */
-    void check() throws IOException {
-        if (failure != null) {
-            throw new IOException(this + " failed: " + failure, failure);
-        }
-    }
-
-    void stop() {
-        stopped = true;
+    @Override
+    void wakeUp() {
         members.forEach(member -> member.consumer.wakeup());
-    }
-
-    /** Waits until the stopped members have left, at most until that time. */
-    void join(long untilNs) {
-        try {
-            for (Member member : members) {
-                TimeUnit.NANOSECONDS.timedJoin(member.thread, untilNs - System.nanoTime());
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     @Override
@@ -104,15 +72,13 @@ final class TailGroup {
     private final class Member implements ConsumerRebalanceListener {
 
         final KafkaConsumer<byte[], byte[]> consumer;
-        final Thread thread = new Thread(this::follow, "tail");
         volatile Share share = new Share(-1, 0);
 
         Member(KafkaConsumer<byte[], byte[]> consumer) {
             this.consumer = consumer;
-            thread.setDaemon(true);
         }
 
-        private void follow() {
+        private void follow() throws IOException {
             try (consumer) {
                 if (id == null) {
                     consumer.assign(IntStream.range(0, next.length())
@@ -122,12 +88,8 @@ final class TailGroup {
                 } else {
                     consumer.subscribe(List.of(topic), this);
                 }
-                while (!stopped) {
+                while (!isStopped()) {
                     poll();
-                }
-            } catch (IOException | RuntimeException e) {
-                if (!stopped) {
-                    failure = e;
                 }
             }
         }
