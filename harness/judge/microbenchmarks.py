@@ -160,7 +160,11 @@ def _changes(patch: Path) -> list[diffs.FileChange]:
     def inside(name: str | None) -> str | None:
         return found[1] if name and (found := _SOURCE.fullmatch(name)) else None
 
-    changes = (replace(each, old=inside(each.old), new=inside(each.new)) for each in diffs.parse(diffs.read(patch)))
+    try:
+        parsed = diffs.parse(diffs.read(patch))
+    except KpatchError:
+        return []  # The tests in the patches report it.
+    changes = (replace(each, old=inside(each.old), new=inside(each.new)) for each in parsed)
     return [change for change in changes if change.old or change.new]
 
 
@@ -182,6 +186,9 @@ def _compiled(sources: dict[Source, bytes], build: Build, session: Session) -> _
     classes = Path(tempfile.mkdtemp(dir=session.work))
     with closing(PublishedTests(classes)) as tests:
         path = [*libraries(build.distribution), *tests.class_path(""), *(each.file for each in artifacts("jmh"))]
-    for source, error in compile_sources(sources, path, classes, session, _PROCESSOR).items():
+    rejected = compile_sources(sources, path, classes, session, _PROCESSOR)
+    for source, error in rejected.items():
         session.result.left_out.setdefault(source.name, f"it does not compile on {build.label}: {error}")
+    if rejected:  # JMH has already listed their methods.
+        return _compiled({source: text for source, text in sources.items() if source not in rejected}, build, session)
     return _Side(build, [classes, *path], session)
