@@ -55,7 +55,9 @@ final class Tail implements AutoCloseable {
             for (String topic : settings.consumedTopics()) {
                 String id = settings.groups() == 0 ? null : topic + "-group-" + (group + 1) + "-" + run;
                 TailReaders.Sink sink = record -> read(group, record);
-                groups.add(settings.share() ? TailShareGroup.of(topic, partitions, id, sink) : new TailGroup(topic, partitions, id, sink));
+                groups.add(settings.share()
+                    ? TailShareGroup.of(topic, partitions, id, sink)
+                    : new TailGroup(topic, partitions, id, sink));
             }
         }
         int clients = 0;

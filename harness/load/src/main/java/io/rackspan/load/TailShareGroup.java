@@ -71,9 +71,11 @@ final class TailShareGroup extends TailReaders {
 
     @Override
     boolean isReady() throws IOException {
-        Collection<ShareMemberDescription> members = await(admin.describeShareGroups(List.of(id)).all()).get(id).members();
-        return members.size() == consumers.size()
-            && members.stream().flatMap(member -> member.assignment().topicPartitions().stream()).distinct().count() == partitions;
+        Collection<ShareMemberDescription> members =
+            await(admin.describeShareGroups(List.of(id)).all()).get(id).members();
+        long assigned =
+            members.stream().flatMap(each -> each.assignment().topicPartitions().stream()).distinct().count();
+        return members.size() == consumers.size() && assigned == partitions;
     }
 
     @Override
