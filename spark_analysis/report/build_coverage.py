@@ -66,5 +66,5 @@ def _subjects(rows: Sequence[Row], speed: str) -> str:
 
 def lines(rows: Sequence[Row]) -> list[str]:
     """For the terminal, a line for each patch."""
-    pattern = "  {}: {} changed lines, of which {} ran in tests, {} with faults and {} in benchmarks; speed: {}"
+    pattern = "  {}: changed lines: {}, of which {} ran in tests, {} with faults and {} in benchmarks; speed: {}"
     return [pattern.format(*row["cells"]) for row in rows]
