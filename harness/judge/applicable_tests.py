@@ -15,7 +15,7 @@ from harness.judge.kafka_tests.patch_tests import run_patch_tests
 from harness.judge.kafka_tests.related_tests import run_related_tests
 from harness.judge.kafka_tests.session import NO_TIME, SuiteResult
 
-# These limits keep the whole run within 15 minutes. Classes that they leave out are named.
+# These limits keep a run without further loads within 15 minutes. Classes that they leave out are named.
 _PATCH_TESTS_SECONDS, _KAFKA_TESTS_SECONDS = 100, 60
 _SUITES = {"stock": ["any_broker.yml"], "rackspan": ["any_broker.yml", "rack_guarantee.yml"]}
 _NAMED_IN_SUMMARY = 3

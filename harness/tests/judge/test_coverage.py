@@ -111,6 +111,7 @@ def after(source, anchor, line):
 
 
 @pytest.mark.cluster
+@pytest.mark.variant
 @pytest.mark.timeout(900)
 def test_only_the_loads_that_reach_further_changed_code_are_timed(tmp_path, home):
     batch, share, start = (
