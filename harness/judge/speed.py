@@ -17,12 +17,15 @@ _LATENCY: dict[str, Any] = {
     "about": "A producer writes with acks=all at a steady rate, and a consumer reads its records.",
     "load": {"rate": 311, "size": 200},
     "consume": True,
+    "profiler": {"seconds": 2},
     "blocks": {"rounds": 33, "spare": 0, "seconds": 1, "settle": 0.05, "warmup": 5, "warmup_in_turns": 12},
 }
 _THROUGHPUT: dict[str, Any] = {
     "name": "throughput",
     "about": "A producer writes with acks=all as fast as the brokers respond.",
     "load": {"rate": 100, "size": 200, "unanswered_kib": 1024},
+    # At full speed no smaller difference can become clear, so it needs no explanation.
+    "profiler": {"seconds": 2, "above": 1.07},
     # The second step is full speed. A busy machine must not end a block at the first.
     "ramp": {"rates": [100, 10_000_000], "answered": 0.1},
     "blocks": {"rounds": 12, "spare": 0, "seconds": 1, "settle": 0.15, "warmup": 0, "warmup_in_turns": 8},
@@ -66,8 +69,6 @@ _TOPIC = {
     "retention.bytes": 32 << 20,
     "file.delete.delay.ms": 1000,
 }
-# No smaller difference can become clear, so it needs no explanation.
-_PROFILED_FROM = 1.07
 _BROKER = {"log.retention.check.interval.ms": 5000}
 _INHERITED = {"cluster", "topic", "client", "profiler", "record", "limits", "blocks"}
 _OF_VERDICT = {"name", "role", "label", "distribution", "topic"}
@@ -102,7 +103,6 @@ def benchmarks(build: Build, base: Build, jvm: Literal["quick", "full"]) -> list
             mode("again", "control", base, f"{base.label} once more", f"{base.home}/."),
         ],
         "client": OWN_CLIENT,  # a patch may change the client too
-        "profiler": {"seconds": 2, "above": _PROFILED_FROM},
         "record": "histogram",
         "limits": _LIMITS,
     }

@@ -16,6 +16,8 @@ PRICE = "higher for that gain"
 # A new JVM can be a few per cent faster or slower than another of the same build for its whole life. One control
 # samples that only once, so a smaller difference is never blamed on a patch.
 LEAST_CLEAR = 1.1
+# The other methods of a profile are a yardstick that this luck and the neighbours hardly change.
+LEAST_PROFILED = 1.06
 _CPU = "CPU time per record"
 _ROLES = ("candidate", "baseline")
 _CAUSES = {NOT_ENOUGH: "there are too few rounds for a verdict"}
@@ -29,7 +31,7 @@ def measures(data: dict[str, Any]) -> Iterator[Row]:
     A clear difference has an `explanation` and a `first_cause`, if the benchmark was profiled.
     """
     profile = next((each for each in data.get("profiles", []) if each["role"] == "candidate"), None)
-    for row in _measures(data):
+    for row in _measures(data, profile):
         row |= {"explanation": "", "first_cause": ""}
         # A profile shows typical requests, and not the slowest.
         if profile and row["required"] and row["result"] in (BETTER, WORSE, PRICE):
@@ -49,7 +51,7 @@ def microbenchmark(timed: Row) -> Row:
     return row | {"noise": None, "required": False, "explanation": "", "first_cause": ""}
 
 
-def _measures(data: dict[str, Any]) -> Iterator[Row]:
+def _measures(data: dict[str, Any], profile: Row | None) -> Iterator[Row]:
     knee, cpu = data["knee"], data["processor_time"] or {"modes": []}
     if knee:
         values = _values(knee["capacity"], "per_s", lambda rate: f"{words.short(rate)} records/s")
@@ -64,8 +66,35 @@ def _measures(data: dict[str, Any]) -> Iterator[Row]:
     # Seconds per million records are microseconds per record.
     values = _values(cpu["modes"], "seconds", lambda us: f"{words.short(us)} µs")
     cost = _row(f"{_CPU} at {'full speed' if knee else 'a steady rate'}", ratio, values)
-    # A faster broker gets smaller batches, which alone can raise the CPU time of a record.
-    yield cost | {"result": PRICE} if (speed["result"], cost["result"]) == (BETTER, WORSE) else cost
+    # At full speed, the luck of the batch sizes moves time between methods.
+    finer = _by_profile(profile, cost) if profile and not knee and cost["result"] == SAME else None
+    for row in filter(None, (cost, finer)):
+        # A faster broker gets smaller batches, which alone can raise the CPU time of a record.
+        yield row | {"result": PRICE} if (speed["result"], row["result"]) == (BETTER, WORSE) else row
+
+
+def _by_profile(profile: Row, timed: Row) -> Row | None:
+    """The CPU time if all methods without a clear difference cost as much as in the base. None unless that is clear.
+
+    The timed rounds must point the same way, because a patch can also move work from many methods into one.
+    """
+    clear = [row["us"] for row in profile["methods"] if row["kind"] == causes.CPU and row["clear"]]
+    if not clear:
+        return None
+    totals = profile["flames"][causes.CPU]["us"]
+    ours, theirs = (1 - sum(us[side] for us in clear) / totals[side] for side in (0, 1))
+    if min(ours, theirs) < 0.5:  # Too little is left for a yardstick.
+        return None
+    ratio = theirs / ours
+    if max(ratio, 1 / ratio) < LEAST_PROFILED or (ratio > 1) != (timed["estimate"] > 1):
+        return None
+    return timed | {
+        "name": f"{_CPU} in the profile",
+        "values": [f"{words.short(us)} µs" for us in (totals[1] * ratio, totals[1])],
+        "estimate": ratio,
+        **dict.fromkeys(("low", "high", "noise")),
+        "result": WORSE if ratio > 1 else BETTER,
+    }
 
 
 def _latency(name: str, data: dict[str, Any], per_thousand: int) -> Row:

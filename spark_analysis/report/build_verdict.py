@@ -128,7 +128,8 @@ def _method(benchmarks: Sequence[Row]) -> str:
         return ""
     text = (
         "A difference is clear if its whole 95 % interval lies beyond both the noise and a factor of "
-        f"{build_speed.LEAST_CLEAR}. The noise is the difference between two clusters of the base."
+        f"{build_speed.LEAST_CLEAR}. The noise is the difference between two clusters of the base. "
+        f"In a profile, a factor of {build_speed.LEAST_PROFILED} is clear, measured against the unchanged methods."
     )
     if any(data["workload"].get("cluster", {}).get("jvm") == "quick" for data in benchmarks):
         text += " All JVMs ran without the optimizing compiler, so only the ratios say something about production."

@@ -20,7 +20,16 @@ from spark_analysis.report.markdown import summary
 from spark_analysis.tests import plain_counts
 from spark_analysis.tests.generated import event, frame
 from spark_analysis.tests.generated_bench import MODES, bench_run
-from spark_analysis.tests.test_build_verdict import CAMPAIGN, CPU_S, LOAD, around, checks_part, with_median
+from spark_analysis.tests.test_build_verdict import (
+    CAMPAIGN,
+    CPU_S,
+    LOAD,
+    around,
+    checks_part,
+    verdict,
+    with_cpu_time,
+    with_median,
+)
 from spark_analysis.transforms.profiles import by_method, by_phase
 
 Row = dict[str, Any]
@@ -101,6 +110,31 @@ def test_the_verdict_names_the_first_cause(measured: Raw, tmp_path: Path) -> Non
     made = document.build([checks_part(tmp_path, LOAD), part], [])
     assert made["verdict"]["text"].endswith(". The first cause is sleeping in Log.nap (+800 µs per record).")
     assert any("800 µs more in the local phase" in line for line in made["build"]["lines"])
+
+
+SPIN = spent("candidate", "cpu", "k.Log.spin", 30)
+SLOWER = (
+    "acme is slower than Rackspan: CPU time per record in the profile is 10 % higher (330 µs against 300 µs). "
+    "The first cause is CPU time in Log.spin (+30 µs per record)."
+)
+
+
+@pytest.mark.parametrize(
+    ("rows", "timed", "text"),
+    [
+        (SPIN, 1.05, SLOWER),
+        (spent("baseline", "cpu", "k.Log.spin", 30), 0.95, "is faster than Rackspan: CPU time per record in the"),
+        (spent("candidate", "cpu", "k.Log.spin", 12), 1.05, "not clearly"),
+        (SPIN + spent("baseline", "cpu", "k.Log.old_name", 30), 1.05, "not clearly"),
+        (SPIN, 0.95, "not clearly"),
+        (spent("candidate", "cpu", "k.Log.common", 60), 1.05, "not clearly"),
+    ],
+    ids=["a tenth more", "a tenth less", "4 % more", "a renamed method", "work was moved", "a neighbour slows all"],
+)
+def test_the_share_of_a_method_shows_what_the_noise_hides(measured, tmp_path, rows, timed, text):
+    part = document.part(profiled(measured, rows)).data
+    part = with_median(part | {"spec": part["spec"] | {"campaign": CAMPAIGN}}, around(1), 1.4)
+    assert text in verdict(checks_part(tmp_path, LOAD), with_cpu_time(part, timed))[1]
 
 
 def test_spark_gives_the_time_of_libraries_and_lambdas_to_their_method(spark: SparkSession) -> None:
