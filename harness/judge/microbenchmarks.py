@@ -42,7 +42,11 @@ Row = dict[str, Any]
 
 
 class _FailedError(Exception):
-    """JMH has failed. The argument is its exception, or the last line that it printed."""
+    """JMH has failed on a build, with this exception or this last line of its output."""
+
+    def __init__(self, build: Build, reason: str) -> None:
+        super().__init__(reason)
+        self.build = build
 
 
 @dataclass(frozen=True)
@@ -90,7 +94,7 @@ class _Side:
         self.session.record(f"{self.build.label}: {' '.join(options)}", printed)
         if process.returncode:
             found = _EXCEPTION.search(printed)
-            raise _FailedError((found[0] if found else printed.strip().rpartition("\n")[2])[:300])
+            raise _FailedError(self.build, (found[0] if found else printed.strip().rpartition("\n")[2])[:300])
         return printed
 
 
@@ -141,14 +145,13 @@ def _timed(
                 for role, side in order:
                     times[role].append(side.nanoseconds(name, parameters, _TIMED))
                 order.reverse()
-            side = ours
             with covered():
                 ours.nanoseconds(name, parameters, _UNTIMED)
     except OutOfTimeError:
         session.result.left_out[short] = NO_TIME
     except _FailedError as e:
-        group = session.result.failed if side is ours else session.result.left_out
-        group[short] = f"it fails on {side.build.label}: {e}"
+        group = session.result.failed if e.build is ours.build else session.result.left_out
+        group[short] = f"it fails on {e.build.label}: {e}"
     else:
         return {"name": short, "parameters": parameters, "nanoseconds": times}
     return None

@@ -21,6 +21,7 @@ _TEST_PATH = re.compile(
     r"/(?:(?P<root>java|scala|resources)/)?(?P<path>.+)"
 )
 _OTHER_TESTS = re.compile(r"(?:tests|jmh-benchmarks|test-common|connect/test-plugins|streams/upgrade-system-[\w-]+)/.*")
+_TIMED = "`rackspan run --distribution` times JMH benchmarks"
 # The folders of Kafka's repository whose artifact has another name than the folder, with or without "kafka-".
 _ARTIFACTS = {
     "core": "kafka_2.13",
@@ -105,7 +106,7 @@ def _test_changes(file: Path, published: PublishedTests, edits: Edits) -> list[d
         if not _TEST_PATH.fullmatch(path):
             if _OTHER_TESTS.fullmatch(path):
                 is_timed = path.startswith("jmh-benchmarks/src/")
-                edits.unusable[path] = "the verdict has a step for JMH" if is_timed else "only JUnit tests are run"
+                edits.unusable[path] = _TIMED if is_timed else "only JUnit tests are run"
         elif any({"..", ".git", ""} & set(name.split("/")) for name in (old, new) if name):
             edits.errors[path] = f"{file.name} names a file outside the repository"
         elif old and not _TEST_PATH.fullmatch(old):
