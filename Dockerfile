@@ -4,7 +4,7 @@
 #     docker run -d -p 9092:9092 --stop-timeout 420 rackspan
 #
 # It is used as the official apache/kafka: the same user, folders, port and variables.
-ARG BASE=eclipse-temurin:17-jre
+ARG BASE=eclipse-temurin:25-jre
 FROM ${BASE}
 USER root
 COPY . /opt/kafka

@@ -1,7 +1,5 @@
 """Files and folders that are written in full or not at all."""
 
-from __future__ import annotations
-
 import contextlib
 import fcntl
 import os

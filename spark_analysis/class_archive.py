@@ -4,8 +4,6 @@
 continues without it where they differ.
 """
 
-from __future__ import annotations
-
 import hashlib
 import importlib.util
 import os

@@ -1,7 +1,5 @@
 """Reports on runs and checks them: `python -m spark_analysis VERB`; progress on stderr, results on stdout."""
 
-from __future__ import annotations
-
 import argparse
 import io
 import json

@@ -1,7 +1,5 @@
 """The analysis' own error, in the project's three parts, and its exit codes."""
 
-from __future__ import annotations
-
 OK, FAILED, USAGE, UNKNOWN, ENVIRONMENT, DEFECT = 0, 1, 2, 3, 4, 5
 
 

@@ -1,7 +1,5 @@
 """The version of the analysis and its folder for cached files, in a checkout or when installed from a wheel."""
 
-from __future__ import annotations
-
 import tomllib
 from importlib import metadata
 from pathlib import Path

@@ -1,7 +1,5 @@
 """HTML pages from Jinja templates: text is escaped, and a name that a template does not know is an error."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Selects the Spark that is installed with the analysis, although the environment may be set up for another one."""
 
-from __future__ import annotations
-
 import os
 import sys
 from importlib.machinery import PathFinder

@@ -1,7 +1,5 @@
 """Reads files and JSON within limits of size and depth. Beyond them it raises ValueError, which names the limit."""
 
-from __future__ import annotations
-
 import gzip
 import json
 from typing import Any

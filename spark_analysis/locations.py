@@ -5,8 +5,6 @@ The environment variables of AWS hold for object stores: keys, AWS_REGION, and A
 AWS. Spark reads and writes the same by Hadoop's connector.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re
@@ -16,13 +14,12 @@ from dataclasses import dataclass
 from fnmatch import fnmatch
 from functools import cache
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, BinaryIO, NamedTuple, cast
+from typing import Any, BinaryIO, NamedTuple, cast
 from urllib.parse import urlsplit
 
-from spark_analysis.errors import ENVIRONMENT, USAGE, AnalysisError
+lazy from pyarrow import ArrowException, fs  # It takes half a second, which a report on local summaries does not need.
 
-if TYPE_CHECKING:  # Its import takes half a second, which a report on local summaries does not need.
-    from pyarrow import fs
+from spark_analysis.errors import ENVIRONMENT, USAGE, AnalysisError
 
 S3, HDFS = ("s3a", "s3"), ("hdfs", "viewfs")
 _ENDPOINT = ("AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL")
@@ -107,7 +104,6 @@ class RemotePath:
 
     def iterdir(self) -> Iterator[RemotePath]:
         """Files and folders in this folder."""
-        from pyarrow import fs
 
         for info in self.system.get_file_info(fs.FileSelector(self.inside, allow_not_found=True)):
             yield self / info.base_name
@@ -255,7 +251,6 @@ def copy_files(folder: Location, to: Location) -> None:
 
 @cache
 def _file_system(root: str, store: str) -> fs.FileSystem:
-    from pyarrow import ArrowException, fs
 
     url = urlsplit(root)
     try:

@@ -1,7 +1,5 @@
 """Acknowledged records against those that a cluster has now: `python -m spark_analysis lost RUN --bootstrap HOST`."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Makes the archive of Spark's classes where there is none: `python -m spark_analysis.make_class_archive`."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 import tempfile

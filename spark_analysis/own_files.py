@@ -4,8 +4,6 @@ Pages and pictures have common names, so their digests are listed in the output 
 whole are recognized by their layout.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

@@ -1,7 +1,5 @@
 """Parts of the document from run folders: what the cache holds is reused, what is new is computed."""
 
-from __future__ import annotations
-
 import importlib
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor

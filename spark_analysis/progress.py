@@ -1,7 +1,5 @@
 """Progress as lines on stderr, each with the time since the first."""
 
-from __future__ import annotations
-
 import sys
 import time
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """The page of a report from the counts beside it, without its run folders and without Spark."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 

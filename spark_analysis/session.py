@@ -1,7 +1,5 @@
 """The Spark session: small, quiet, bound to loopback when local."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Iterable
@@ -82,7 +80,7 @@ def _start(builder: SparkSession.Builder) -> SparkSession:
         raise AnalysisError(
             "Spark did not start",
             observed=str(e).splitlines()[0],
-            do=f"use a JDK 17 to 25, and check these variables: {', '.join(given)}",
+            do=f"use a JDK 25, and check these variables: {', '.join(given)}",
             code=ENVIRONMENT,
         ) from e
 

@@ -1,7 +1,5 @@
 """Replicas and leaders moved on request, as an operator does; waits until it is done."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 

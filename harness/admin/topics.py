@@ -1,7 +1,5 @@
 """Topics and settings through the admin client: made, changed, described, with offsets."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from uuid import UUID
 

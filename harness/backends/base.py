@@ -1,7 +1,5 @@
 """A backend: supplies the host of each node, and says what it can do to hosts and to the network between them."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from pathlib import Path

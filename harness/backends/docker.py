@@ -4,14 +4,16 @@ networks this machine reaches: one that runs on it, on Linux.
 The engine holds the state: what belongs to a cluster has its folder as a label. A node's folder is this machine's.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
+
+lazy import docker.errors
+lazy from docker.errors import APIError
+lazy from docker.types import IPAMConfig, IPAMPool
 
 from harness.backends.base import Backend
 from harness.backends.host import Capability, Host, Output, Process, last_lines
@@ -39,7 +41,6 @@ ENGINE_GONE = ("Error response from daemon", "Error: No such container", "Cannot
 
 def engine() -> Any:
     """The engine that the environment names. Raises RackspanError (exit code 4)."""
-    import docker.errors  # here, as every command would wait for it
 
     try:
         found = docker.from_env()
@@ -196,8 +197,6 @@ class DockerBackend(Backend):
 
     def _network(self, found: Any, plan: Plan, rack: str) -> Any:
         """A rack's network: nodes have fixed addresses in its lower half, other racks' nodes some in its upper half."""
-        from docker.errors import APIError
-        from docker.types import IPAMConfig, IPAMPool
 
         name = self._container(f"rack-{rack_label(rack)}")
         listed = found.networks.list(names=[name], filters={"label": f"{LABEL}={self.folder}"})

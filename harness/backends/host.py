@@ -4,8 +4,6 @@ All else is written in terms of these two, so that hosts behind ssh, in containe
 methods to supply.
 """
 
-from __future__ import annotations
-
 import shlex
 from abc import ABC, abstractmethod
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Backend `local`: every node is a process of this machine on a loopback address of its own. Needs no privileges."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil
@@ -60,7 +58,7 @@ class LocalHost(Host):
     def read(self, path: str) -> str:
         try:
             return Path(path).read_text(encoding="utf-8", errors="replace")
-        except (FileNotFoundError, ProcessLookupError, NotADirectoryError):
+        except FileNotFoundError, ProcessLookupError, NotADirectoryError:
             return ""
 
     def tail(self, path: str, lines: int = 400) -> str:

@@ -4,8 +4,6 @@ between racks can be delayed and cut. Needs user namespaces or root, and iptable
 The process that drives a cluster enters the cluster's router: from there all hosts are reached without delay.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os
@@ -251,5 +249,5 @@ def _read(file: Path) -> tuple[Process, dict[str, int]] | None:
 def _stat(process: Process) -> ProcessState:
     try:
         return state_from_stat(Path(f"/proc/{process.pid}/stat").read_text(), process)
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return ProcessState.GONE

@@ -1,7 +1,5 @@
 """A host that does not share this machine's files: everything goes through a program that runs scripts there."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import subprocess

@@ -4,8 +4,6 @@ The user's ssh configuration holds (jump hosts, agents), one connection a machin
 and host keys are always checked: against the inventory, or against the user's known hosts.
 """
 
-from __future__ import annotations
-
 import getpass
 import hashlib
 import os
@@ -16,7 +14,6 @@ import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
-from typing import TypeVar
 
 from harness.backends.base import Backend, end_processes
 from harness.backends.host import Capability, Host, Output, Process, exports, last_lines
@@ -37,8 +34,6 @@ from harness.spec.topology import Node, Plan
 
 MACHINES = "machines.json"  # in the cluster's folder: the machine of each node
 HOSTED = "RACKSPAN_HOSTED"  # environment variable of every process that stays on a machine: its cluster's folder there
-T = TypeVar("T")
-R = TypeVar("R")
 
 # What nodes need of a machine. The folder must be ours: its name can be foreseen, and /var/tmp is everybody's.
 LOOK = """for name in setsid tar grep timeout; do command -v $name > /dev/null || { echo "no $name" >&2; exit 1; }; done
@@ -209,7 +204,7 @@ class SshBackend(Backend):
         return _remote(folder, host.connection.machine)
 
     @staticmethod
-    def _each(items: Iterable[T], act: Callable[[T], R]) -> list[R]:
+    def _each[T, R](items: Iterable[T], act: Callable[[T], R]) -> list[R]:
         """Does the same to all at once; the first failure is raised when all are done."""
         chosen = list(items)
         with ThreadPoolExecutor(max_workers=max(1, len(chosen))) as pool:

@@ -1,7 +1,5 @@
 """Shared connections of OpenSSH's own client: one a machine and cluster, kept between commands."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import subprocess

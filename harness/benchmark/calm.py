@@ -1,7 +1,5 @@
 """The wait until this machine does little, after brokers have started or have much to take in."""
 
-from __future__ import annotations
-
 from harness.common.cpu_usage import CpuTicks
 from harness.common.wait import pause
 

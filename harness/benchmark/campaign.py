@@ -3,8 +3,6 @@
 A workload's own file is a campaign of one part.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from functools import cache, partial

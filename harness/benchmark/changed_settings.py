@@ -1,7 +1,5 @@
 """The settings that the harness chooses in place of Kafka's defaults, as rows for the report. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Mapping
 
 from harness.benchmark.workload import Workload

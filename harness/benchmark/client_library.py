@@ -1,7 +1,5 @@
 """The client library of each mode. By default all modes share one, so that only the brokers differ."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

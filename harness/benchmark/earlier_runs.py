@@ -1,7 +1,5 @@
 """Runs of the same benchmark that a folder of runs holds already: a new one says that it is not the first."""
 
-from __future__ import annotations
-
 import json
 from contextlib import suppress
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A benchmark on a cluster that the harness did not start. It only creates, writes and deletes topics of its own."""
 
-from __future__ import annotations
-
 import os
 import re
 import secrets

@@ -1,7 +1,5 @@
 """Workloads for a cluster that the harness did not start: modes differ only in producer and topic settings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """What the brokers of a workload with `oracle` logged about their followers."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from harness.benchmark.mode_run import ModeRun

@@ -1,7 +1,5 @@
 """What a workload will take and what it can show, known before it starts. Pure."""
 
-from __future__ import annotations
-
 import math
 
 from harness.benchmark.existing_workload import ExistingWorkload

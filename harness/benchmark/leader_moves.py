@@ -1,7 +1,5 @@
 """Leaders that change during a benchmark, which then compares brokers as well as modes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 _NAMED = 5

@@ -1,7 +1,5 @@
 """The load of a workload: rate, values and keys of the records that every mode sends, and their consumers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any, Literal
 

@@ -1,7 +1,5 @@
 """A mode of a benchmark at work: its topic and its clients."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial

@@ -1,7 +1,5 @@
 """The modes of a workload: the ways to write that a benchmark compares."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 from pydantic import AfterValidator, BeforeValidator, Field

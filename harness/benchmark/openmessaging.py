@@ -4,8 +4,6 @@ Such a file describes only the load. The cluster and the modes, which that bench
 here; a campaign can change them.
 """
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`bench --distribution`: a campaign in which another build runs wherever Rackspan would."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

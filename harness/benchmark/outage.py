@@ -4,8 +4,6 @@ Writes continue after the first failure and are rejected after the second, until
 cluster can suffer the same faults at the same time, for comparison.
 """
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, nullcontext
@@ -213,7 +211,7 @@ def _start(
     ]
     started = [load.start(produce, cluster) for produce in requested]
     names = [PRODUCER, *(f"{PRODUCER}-{produce.producer}" for produce in requested[1:])]
-    on_stock = list(map(stock.start_like, requested, names)) if stock else []
+    on_stock = list(map(stock.start_like, requested, names, strict=True)) if stock else []
     on_stock += [tuned.start_like(requested[0], SHORT_PRODUCER)] if tuned else []
     for process in [*started, *on_stock]:
         process.resume()

@@ -1,7 +1,5 @@
 """The plan of a run: its rounds, modes and endpoints, written into the run folder before anything starts. Pure."""
 
-from __future__ import annotations
-
 import math
 import random
 from collections import Counter

@@ -1,7 +1,5 @@
 """A power cut of all racks, on Rackspan and on stock Kafka at the same time. Neither is told to flush."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path

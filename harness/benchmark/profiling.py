@@ -1,7 +1,5 @@
 """Rounds with a profiler, after the measured ones: first the stacks of the brokers, then the phases of requests."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -10,7 +8,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
-from typing import Any, TypeVar
+from typing import Any
 
 from harness.benchmark.forecast import PROFILER_SETTLE_S, PROFILER_WARMUP_S, profiled_rounds
 from harness.benchmark.mode_run import ModeRun
@@ -27,7 +25,6 @@ from harness.recording.jvm_profile import ThreadTime
 from harness.recording.stack_times import stack_times
 from harness.run_folder.run_folder import RunFolder, read_events
 
-T = TypeVar("T")
 Row = dict[str, Any]
 _TOOL_SECONDS = 600
 
@@ -174,7 +171,7 @@ def _brokers(mode_run: ModeRun) -> list[KafkaNode]:
     return mode_run.cluster.select("brokers")
 
 
-def _on_all(act: Callable[[KafkaNode], T], nodes: Sequence[KafkaNode]) -> list[T]:
+def _on_all[T](act: Callable[[KafkaNode], T], nodes: Sequence[KafkaNode]) -> list[T]:
     with ThreadPoolExecutor(4) as pool:
         return list(pool.map(act, nodes))
 

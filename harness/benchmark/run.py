@@ -1,7 +1,5 @@
 """A benchmark: modes of writing take turns on one cluster, in blocks (measuring in pairs of blocks)."""
 
-from __future__ import annotations
-
 import random
 import time
 from collections.abc import Callable, Mapping, Sequence

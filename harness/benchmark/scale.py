@@ -1,7 +1,5 @@
 """The size of a workload: its limits, what a machine can carry, and scaling it down to that. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import asdict, dataclass, replace
 
 OPTION = "--scale-down"

@@ -1,7 +1,5 @@
 """`bench --scale-down`: workloads made small enough for a machine, and the sentences that state their size. Pure."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 from harness.benchmark.campaign import Campaign

@@ -1,7 +1,5 @@
 """The search for the best settings: its plan in a workload, and the order in which settings are tried. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ A topic has two replicas in each of two sites. The brokers of one site hang and 
 which has the leaders, loses its disks. The controller is not affected.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """Followers that hang for a moment, each at random times of its own, drawn by a seed."""
 
-from __future__ import annotations
-
 import random
 import threading
 import time

@@ -1,7 +1,5 @@
 """A stock Kafka cluster that runs next to the cluster of an outage and suffers the same faults at the same time."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, nullcontext

@@ -1,7 +1,5 @@
 """The bytes that records cost between racks and on disk, on a cluster of the netns backend."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterable, Mapping
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Carries out the search of a workload, with a new producer for each try. The run's tables contain none of them."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext

@@ -1,7 +1,5 @@
 """The validity of blocks: which ones say something of the machine rather than of Kafka. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

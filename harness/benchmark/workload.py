@@ -1,7 +1,5 @@
 """Workloads of the benchmark: which cluster, which modes, how they take turns, what is broken meanwhile. Pure data."""
 
-from __future__ import annotations
-
 from collections.abc import Container
 from itertools import count, cycle, islice
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The sections of a workload that describe its topics, disturbances, blocks and limits. Pure data."""
 
-from __future__ import annotations
-
 from itertools import pairwise
 from typing import Literal
 

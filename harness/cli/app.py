@@ -1,7 +1,5 @@
 """The command's entry point: runs a verb, and turns errors into text and exit codes."""
 
-from __future__ import annotations
-
 import errno
 import os
 import sys

@@ -1,13 +1,11 @@
 """`rackspan bench`: compares modes of writing on real clusters, from the campaign to the report."""
 
-from __future__ import annotations
-
 import json
 import math
 import os
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any
+from typing import Annotated, Any
 
 import typer
 
@@ -32,9 +30,12 @@ from harness.distribution.build import gradle
 from harness.distribution.locate import find
 from harness.load.command import load_jar
 from harness.spec.cluster_spec import parse
-
-if TYPE_CHECKING:
-    from harness.benchmark.existing_cluster import ExistingCluster
+lazy from harness.benchmark import power_loss, site_loss
+lazy from harness.benchmark.existing_cluster import ExistingCluster, run_existing
+lazy from harness.benchmark.outage import Stretches, run_outage
+lazy from harness.benchmark.run import run_bench
+lazy from harness.benchmark.scorecard.run import run_scorecard
+lazy from harness.benchmark.stock_twin import running_pair
 
 _SCENARIO_S = 120
 
@@ -193,7 +194,6 @@ def _existing(
         raise usage_error(
             f"an existing cluster has no {name} to choose", observed=observed, do="remove one of the options"
         )
-    from harness.benchmark.existing_cluster import ExistingCluster  # here: every command would wait for this import
 
     return ExistingCluster(bootstrap, command_config, jars=jars)
 
@@ -247,12 +247,6 @@ def _run(
     progress: ConsoleProgress,
     target: ExistingCluster | None,
 ) -> Path:
-    from harness.benchmark import power_loss, site_loss
-    from harness.benchmark.existing_cluster import run_existing
-    from harness.benchmark.outage import Stretches, run_outage
-    from harness.benchmark.run import run_bench  # here: every command would wait for this import
-    from harness.benchmark.scorecard.run import run_scorecard
-    from harness.benchmark.stock_twin import running_pair
 
     if isinstance(part, Scorecard):
         return run_scorecard(report.runs_folder(), part, seed, campaign, progress)

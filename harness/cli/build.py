@@ -1,7 +1,5 @@
 """`rackspan build`: builds the distributions and the load client, or a custom broker."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """Checks of what this machine has of what a cluster needs."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re
@@ -13,6 +11,7 @@ from importlib import metadata
 from pathlib import Path
 
 import psutil
+lazy import docker.errors
 
 from harness.backends.network.netns_support import attempt
 from harness.common.errors import RackspanError
@@ -75,8 +74,8 @@ def _java() -> Check:
 
 def _compiler() -> Check:
     home = jdk.find_jdk()
-    observed = f"version {jdk.version(home)} in {home}" if home else _install("openjdk-17-jdk-headless")
-    return Check("JDK 17 to 25", home is not None, True, observed, "builds, clusters and reports")
+    observed = f"version {jdk.version(home)} in {home}" if home else _install(jdk.PACKAGE)
+    return Check(f"JDK {jdk.VERSION}", home is not None, True, observed, "builds, clusters and reports")
 
 
 def _gradle() -> Check:
@@ -172,7 +171,6 @@ def _networks() -> Check:
 
 
 def _docker() -> Check:
-    import docker.errors  # here, as every command would wait for it
 
     try:
         with contextlib.closing(docker.from_env(timeout=5)) as engine:

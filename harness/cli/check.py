@@ -1,7 +1,5 @@
 """`rackspan check`: the checker on run folders whose replicas were read back."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """`rackspan soak --against`: the differential campaign."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Sequence
@@ -16,6 +14,10 @@ from harness.cli.output import ConsoleProgress, err, out
 from harness.cli.system_packages import JAVA, NETWORKS, install
 from harness.common.errors import usage_error
 from harness.common.own_files import require_own
+lazy from harness.soak.checker_process import LOG_SIGNATURE
+lazy from harness.soak.differential.campaign import build_of, run_campaign, settings_of, spec_of
+lazy from harness.soak.differential.draws import draw_of
+lazy from harness.soak.differential.results import SIGNATURES, Control
 
 _OPTIONS = ("against", "draws", "control", "seed", "distribution", "level", "to")
 
@@ -54,10 +56,6 @@ def run_differential(
 ) -> None:
     """Runs the campaign, and exits with its code."""
     # here: every command would wait for these imports
-    from harness.soak.checker_process import LOG_SIGNATURE
-    from harness.soak.differential.campaign import build_of, run_campaign, settings_of, spec_of
-    from harness.soak.differential.draws import draw_of
-    from harness.soak.differential.results import SIGNATURES, Control
 
     require_own(place, SIGNATURES | LOG_SIGNATURE)
     report.check_folder(place, "check")

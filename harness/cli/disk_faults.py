@@ -1,7 +1,5 @@
 """The commands of `rackspan fault` for real file systems."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

@@ -1,7 +1,5 @@
 """`rackspan doctor`: checks of this machine."""
 
-from __future__ import annotations
-
 from dataclasses import asdict
 
 import typer

@@ -1,7 +1,5 @@
 """`rackspan down`: stops and removes clusters."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

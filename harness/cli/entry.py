@@ -1,7 +1,5 @@
 """Starts the `rackspan` command. It checks the system first, because the rest of the harness needs Linux to load."""
 
-from __future__ import annotations
-
 import sys
 from typing import NoReturn
 

@@ -1,7 +1,5 @@
 """`rackspan env`: environment variables for a shell that uses a cluster."""
 
-from __future__ import annotations
-
 import shlex
 
 from harness.cli.options import ClusterArgument, ClusterOption, FormatOption, chosen, named

@@ -1,7 +1,5 @@
 """`rackspan exec`: runs a command on a node's host."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from typing import Annotated

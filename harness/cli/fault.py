@@ -1,9 +1,7 @@
 """`rackspan fault`: injects, lists and heals faults of the network, power, disks, partitions and settings."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import Annotated, Any, TypeVar
+from typing import Annotated, Any
 
 import typer
 
@@ -24,8 +22,6 @@ from harness.faults.rolling import rolling_restart
 from harness.faults.settings import changed_setting
 from harness.recording.log_files import Tail
 
-_Verb = TypeVar("_Verb", bound=Callable[..., Any])
-
 NETWORK = "Network"
 MACHINES = "Power, disks and restarts"
 PARTITIONS = "Partitions and settings"
@@ -43,7 +39,7 @@ RacksArgument = Annotated[str, typer.Argument(metavar="RACK,RACK", help="Two rac
 TopicArgument = Annotated[str, typer.Argument(metavar="TOPIC", help="Name of the topic.")]
 
 
-def _verb(name: str, panel: str) -> Callable[[_Verb], _Verb]:
+def _verb[Verb: Callable[..., Any]](name: str, panel: str) -> Callable[[Verb], Verb]:
     return fault.command(name, cls=help_format.Command, rich_help_panel=panel)
 
 

@@ -3,8 +3,6 @@
 Typer's own panels need Rich, which takes longer to import than all the rest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

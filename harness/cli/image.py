@@ -1,7 +1,5 @@
 """`rackspan image`: makes the container image of a distribution."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

@@ -1,7 +1,5 @@
 """The notice that a command prints when it is interrupted."""
 
-from __future__ import annotations
-
 import os
 import threading
 

@@ -1,7 +1,5 @@
 """`rackspan run --distribution`: checks a custom build, compares its speed with its base, and reports the verdict."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Single keys from the terminal, without their echo and without a line's end."""
 
-from __future__ import annotations
-
 import os
 import select
 import sys

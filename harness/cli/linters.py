@@ -3,8 +3,6 @@
 python -m harness.cli.linters {checkstyle,shellcheck} [FILE...]
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import subprocess

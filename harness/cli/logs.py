@@ -1,7 +1,5 @@
 """`rackspan logs`: console output of nodes, with the node's name in front of each line."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator
 from datetime import datetime, timedelta

@@ -1,7 +1,5 @@
 """`rackspan ls`: all clusters."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 
 from harness.cli.options import FormatOption

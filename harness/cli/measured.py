@@ -1,7 +1,5 @@
 """Decides from report.json whether `run` or `bench` measured what it was asked to."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

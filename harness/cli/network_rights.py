@@ -1,7 +1,5 @@
 """Gives a long command the right to create networks before its work begins."""
 
-from __future__ import annotations
-
 from harness.backends.netns import NetnsBackend
 from harness.backends.network import namespaces
 from harness.backends.network.netns_support import attempt

@@ -1,7 +1,5 @@
 """Cells of the tables that show nodes."""
 
-from __future__ import annotations
-
 from harness.cluster.status import NodeStatus
 
 

@@ -1,7 +1,5 @@
 """`rackspan start|stop|kill|pause|resume`: changes the state of nodes and racks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Annotated
 

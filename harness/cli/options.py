@@ -1,7 +1,5 @@
 """Arguments and options that several verbs share, and how a verb finds its cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from pathlib import Path
 from typing import Annotated

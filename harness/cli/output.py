@@ -1,7 +1,5 @@
 """Output of the command: data on standard output, progress on standard error."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import sys

@@ -1,7 +1,5 @@
 """`rackspan package`: writes the Debian package and the bill of materials of a distribution."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

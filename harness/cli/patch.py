@@ -1,7 +1,5 @@
 """`rackspan patch`: the work on the patches of the distribution."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import typer

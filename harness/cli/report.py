@@ -1,7 +1,5 @@
 """`rackspan report`: makes one page of run folders, by the analysis, which is a program of its own."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """`rackspan run`: the main job, from the build to the page."""
 
-from __future__ import annotations
-
 import json
 import sys
 from dataclasses import replace
@@ -31,6 +29,12 @@ from harness.distribution.build import build
 from harness.spec.cluster_spec import parse
 from harness.test_runner import test_stages
 from harness.test_runner.stage_list import plan_stages
+lazy from harness.benchmark.outage import THREE_RACKS, Stretches, run_outage
+lazy from harness.benchmark.power_loss import real_disks, run_power_cut
+lazy from harness.benchmark.run import run_bench
+lazy from harness.benchmark.site_loss import run_site_loss
+lazy from harness.benchmark.stock_twin import running_pair
+lazy from harness.cli.judge import judge_build
 
 FAR_RACK, PAUSED_FOLLOWER, ONE_PRODUCER = "far-rack", "paused-follower", "one-producer"
 # Records per second of each producer of the outage. More would make two clusters queue for two CPUs.
@@ -104,7 +108,6 @@ def compare(runs: Path, far: Workload, paused: Workload, progress: Progress) -> 
     """Runs `far` and returns the run folder. A machine without networks, or one that does not hold their delays, runs
     `paused`. Raises RackspanError.
     """
-    from harness.benchmark.run import run_bench  # here, as every command would wait for what it imports
 
     folder = _with_delays(runs, far, "comparing with a paused follower instead", progress)
     return folder or run_bench(runs, paused, progress=progress)
@@ -112,7 +115,6 @@ def compare(runs: Path, far: Workload, paused: Workload, progress: Progress) -> 
 
 def _with_delays(runs: Path, distant: Workload, otherwise: str, progress: Progress) -> Path | None:
     """Runs a workload that needs network delays and returns its folder. Without them, notes `otherwise`."""
-    from harness.benchmark.run import run_bench  # as in `compare`
 
     reason = attempt().skip_reason
     if not reason:
@@ -177,18 +179,11 @@ def run(
         observed = "a verdict needs its tests" if judges else "--results is the folder of those tests"
         raise usage_error("--skip-tests cannot be used here", observed=observed, do="leave out --skip-tests")
     if judges:
-        from harness.cli.judge import judge_build  # as in `compare`
-
         judge_build(distribution, against, jvm or "quick", with_lengths, to, folder, workloads or [])
         return
     if workloads:
         do = "add --distribution, or measure the workload with `rackspan bench`"
         raise usage_error("--workload needs a build to judge", observed="no --distribution", do=do)
-
-    from harness.benchmark.outage import THREE_RACKS, Stretches, run_outage  # as in `compare`
-    from harness.benchmark.power_loss import real_disks, run_power_cut
-    from harness.benchmark.site_loss import run_site_loss
-    from harness.benchmark.stock_twin import running_pair
 
     far, paused, one_producer = (on_jvm(with_lengths(w), jvm or "quick") for w in shortened())
     report.check_folder(to)

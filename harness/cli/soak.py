@@ -1,10 +1,8 @@
 """`rackspan soak`: cycles of load and seeded faults, each evaluated by the checker."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, get_args
+from typing import Annotated, get_args
 
 import typer
 
@@ -24,9 +22,15 @@ from harness.distribution.locate import find
 from harness.spec.cluster_spec import parse
 from harness.spec.links import bits
 from harness.spec.rackspan_level import at_level, formatted_level
-
-if TYPE_CHECKING:
-    from harness.soak.results import Soak
+lazy from harness.faults.file_system import require_mountable
+lazy from harness.soak.checker_process import LOG_SIGNATURE
+lazy from harness.soak.disks import abilities
+lazy from harness.soak.parts import joined, keep
+lazy from harness.soak.relay import require_relay
+lazy from harness.soak.results import SIGNATURES, Soak
+lazy from harness.soak.run import run_soak
+lazy from harness.soak.saturation import Saturation
+lazy from harness.soak.schedule import RELAY_ON, for_several_directories, kinds_of, left_out
 
 HEAP = {"broker": "256m", "controller": "128m"}
 RACKS, RELAY_RACKS = "q:0,a:1,b:1,c:1", "q:0,a:2,b:2"
@@ -175,14 +179,6 @@ def soak(
     ] = False,
 ) -> None:
     """Run cycles of load and faults, read every replica after each cycle, and check for lost acknowledged records."""
-    from harness.soak.checker_process import LOG_SIGNATURE
-    from harness.soak.disks import abilities
-    from harness.soak.parts import joined, keep  # here: every command would wait for these imports
-    from harness.soak.relay import require_relay
-    from harness.soak.results import SIGNATURES
-    from harness.soak.run import run_soak
-    from harness.soak.saturation import Saturation
-    from harness.soak.schedule import RELAY_ON, for_several_directories, kinds_of, left_out
 
     place = to or output_root() / "build" / "soak"
     if against is not None:
@@ -260,7 +256,6 @@ def soak(
 
 def _file_systems(text: str, backend: str) -> list[FileSystem]:
     """The types that --disks names. Raises RackspanError if one is unknown or cannot be mounted."""
-    from harness.faults.file_system import require_mountable
 
     known: dict[str, FileSystem] = {name: name for name in get_args(FileSystem)}
     names = [name.strip().lower() for name in text.split(",")] if text else []

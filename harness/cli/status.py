@@ -1,7 +1,5 @@
 """`rackspan status`: the nodes of a cluster and their states."""
 
-from __future__ import annotations
-
 from typing import Annotated, Literal
 
 import typer
@@ -13,6 +11,7 @@ from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.status import ClusterStatus, NodeStatus
 from harness.common.errors import Exit
 from harness.common.wait import pause
+lazy from harness.cli import watch as live
 
 COLUMNS = ("NODE", "RACK", "ROLE", "ID", "ADDRESS", "PID", "STATE", "LEADERS", "IN SYNC", "ERROR")
 
@@ -40,13 +39,10 @@ def status(
 ) -> None:
     """Show the nodes of a cluster. Exits with 1 if the cluster is not healthy."""
     watched = chosen(named(name, cluster))
-    if watch and output is Format.TABLE:
-        from harness.cli import watch as live  # here, as it doubles the time to start
-
-        if live.interactive():
-            now = live.watch(watched.name, every, lambda observed: observed.health == exit_when)
-            show(now)
-            raise typer.Exit(Exit.OK if now.health == "healthy" else Exit.FAILED)
+    if watch and output is Format.TABLE and live.interactive():
+        now = live.watch(watched.name, every, lambda observed: observed.health == exit_when)
+        show(now)
+        raise typer.Exit(Exit.OK if now.health == "healthy" else Exit.FAILED)
     now = watched.status()
     show(now, output)
     while watch and not (exit_when and now.health == exit_when):

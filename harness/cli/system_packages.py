@@ -3,8 +3,6 @@
 A verb calls `install` after it has checked its options, so that a typing error installs nothing.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil
@@ -17,7 +15,7 @@ from harness.backends.network.namespaces import was_restarted
 from harness.common.errors import RackspanError, environment_error
 from harness.common.installation import is_installed
 from harness.common.progress import Progress
-from harness.distribution.jdk import use_jdk
+from harness.distribution.jdk import PACKAGE, use_jdk
 
 _SYSTEMD = Path("/run/systemd/system")
 _POLICY = Path("/usr/sbin/policy-rc.d")  # asked by Debian's packages before they start a service
@@ -48,18 +46,14 @@ def _on_path(*programs: str) -> Callable[[], bool]:
     return found
 
 
-JAVA = Need(("openjdk-17-jdk-headless",), use_jdk)
+JAVA = Need((PACKAGE,), use_jdk)
 GIT = Need(("git",), _on_path("git"))
 BUILD = (JAVA, Need(("gradle",), _on_path("gradle")), GIT)
 SHELLCHECK = Need(("shellcheck",), _on_path("shellcheck"), "the check of shell scripts")
 DEBIAN = Need(("dpkg",), _on_path("dpkg-deb"))
 NETWORKS = Need(("iptables",), _on_path("iptables"), "clusters on the netns backend", named=True)
 PROCESSES = Need(("procps",), _on_path("ps"), "Kafka's own system tests")
-CLIENTS = (
-    Need(("nodejs", "npm"), _on_path("npm"), "the Node clients"),
-    Need(("golang-go",), _on_path("go"), "the Go clients"),
-    Need(("kcat",), _on_path("kcat"), "the kcat client"),
-)
+KCAT = Need(("kcat",), _on_path("kcat"), "the kcat client")
 BACKENDS = (
     Need(("openssh-server", "openssh-client"), _on_path("sshd"), "tests of the ssh backend", service=True),
     Need(("docker.io", "iproute2"), _on_path("dockerd"), "tests of the docker backend", service=True),

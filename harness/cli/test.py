@@ -1,7 +1,5 @@
 """`rackspan test`: everything that must hold, chosen stages of it, or some system tests."""
 
-from __future__ import annotations
-
 import os
 import random
 import textwrap
@@ -18,11 +16,11 @@ from harness.cli.system_packages import (
     BACKENDS,
     BROWSER,
     BUILD,
-    CLIENTS,
     DEBIAN_CHECKS,
     DEBIAN_TESTS,
     FILE_SYSTEMS,
     GIT,
+    KCAT,
     NETWORKS,
     PROCESSES,
     PROMETHEUS,
@@ -281,7 +279,7 @@ def _prepare(stages: list[str], tests: list[Path], *, full: bool, checks: bool, 
     """Installs and brings up to date what the tests run on; with `checks` also looks at patches and jars."""
     of_kafka = has_kafkatest(tests)
     clients = {ACKS_TESTS, SYSTEM_TESTS} & set(stages) or include(tests, CLIENT_TESTS)
-    needs = [*BUILD, NETWORKS, *(CLIENTS if clients else ()), *((SHELLCHECK,) if "shellcheck" in stages else ())]
+    needs = [*BUILD, NETWORKS, *((KCAT,) if clients else ()), *((SHELLCHECK,) if "shellcheck" in stages else ())]
     needs += [PROCESSES] if of_kafka or "harness" in stages else []
     of_harness = {"harness", "harness clusters"} & set(stages)
     needs += [*(BACKENDS if of_harness else ()), *((BROWSER,) if "analysis" in stages else ())]

@@ -1,7 +1,5 @@
 """`rackspan up`: starts a cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Annotated
 

@@ -1,7 +1,5 @@
 """The verbs of the command. Each is imported when it is used, because all of them together take a second."""
 
-from __future__ import annotations
-
 import importlib
 from collections.abc import Iterator, Mapping
 from functools import cache
@@ -61,7 +59,8 @@ class Root(help_format.Group):
     """The command itself, which lists its verbs without importing them."""
 
     def __init__(self, **arguments: Any) -> None:
-        super().__init__(**arguments | {"commands": _Verbs()})
+        arguments["commands"] = _Verbs()
+        super().__init__(**arguments)
 
     def summaries(self) -> Mapping[str, Mapping[str, str]]:
         return SUMMARIES

@@ -1,7 +1,5 @@
 """`rackspan verify-base`: the patches on other bases than the product's, from the build to an outage."""
 
-from __future__ import annotations
-
 from typing import Annotated
 
 import typer

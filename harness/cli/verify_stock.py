@@ -1,7 +1,5 @@
 """`rackspan verify-stock`: runs upstream's own tests on the official jars and on the patched ones."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from enum import StrEnum
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`rackspan --version`."""
 
-from __future__ import annotations
-
 import tomllib
 from typing import Any
 

@@ -1,7 +1,5 @@
 """`rackspan status --watch` on a terminal: racks, nodes, topics and faults, live."""
 
-from __future__ import annotations
-
 import sys
 import threading
 from collections.abc import Callable, Sequence

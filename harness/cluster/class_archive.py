@@ -4,8 +4,6 @@ node.
 The JVM checks the archive against its own build and the class path and continues without it where they differ.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import os

@@ -1,7 +1,5 @@
 """Folders of the clusters of this state home, and the lock of each."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import shutil

@@ -1,7 +1,5 @@
 """View of a cluster over the Kafka protocol: members, quorum, leaders, in-sync replicas."""
 
-from __future__ import annotations
-
 import logging
 import math
 import socket

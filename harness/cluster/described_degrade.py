@@ -1,7 +1,5 @@
 """The degrade in a topic's described settings, where min.insync.racks shows the declared value."""
 
-from __future__ import annotations
-
 import re
 
 DEGRADE = "min.insync.racks.degrade"

@@ -6,8 +6,6 @@ The command returns once the file is mounted, and its server ends when that is u
 both files: while the fault is "stalled" no write or flush completes, and "failed" is a power cut.
 """
 
-from __future__ import annotations
-
 import ctypes
 import errno
 import json

@@ -1,7 +1,5 @@
 """A real file system in a file, mounted on a directory of a local node, which can hang, fail and lose power."""
 
-from __future__ import annotations
-
 import errno
 import fcntl
 import os

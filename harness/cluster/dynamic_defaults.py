@@ -1,7 +1,5 @@
 """Reads and sets the cluster's dynamic defaults, which apply to all brokers."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial

@@ -1,7 +1,5 @@
 """The model of an emulated block device: when its requests complete, and what a power cut takes from it."""
 
-from __future__ import annotations
-
 import heapq
 import math
 import os

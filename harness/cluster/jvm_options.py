@@ -1,7 +1,5 @@
 """Flags of the JVMs, as the environment that Kafka's start scripts read."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Sequence

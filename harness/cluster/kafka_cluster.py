@@ -1,7 +1,5 @@
 """A Kafka cluster on hosts, as the rest of the harness handles it; the work is done by the modules beside this one."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterable, Iterator
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The beginning and the end of clusters: brought up, brought up again from kept data, taken down, removed."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from collections.abc import Collection, Iterator

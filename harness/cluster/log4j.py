@@ -1,7 +1,5 @@
 """Extra logging of a node: debug lines of chosen Kafka loggers in a file of their own, with nanosecond times."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -1,12 +1,9 @@
 """Nodes of one cluster as its spec and its state file say, and what is known of them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
-from typing import TypeVar
 
 from harness.backends.base import Backend
 from harness.backends.host import ProcessState
@@ -25,7 +22,6 @@ from harness.spec import cluster_state
 from harness.spec.cluster_spec import ClusterSpec
 from harness.spec.topology import Node, Plan, plan
 
-T = TypeVar("T")
 Targets = str | Iterable[str]
 
 
@@ -62,7 +58,7 @@ class Members:
         named = fixed([targets] if isinstance(targets, str) else targets, self.plan, self.view)
         return [self.node(n.name) for n in self.plan.select(named)]
 
-    def each(self, chosen: Sequence[KafkaNode], act: Callable[[KafkaNode], T]) -> list[T]:
+    def each[T](self, chosen: Sequence[KafkaNode], act: Callable[[KafkaNode], T]) -> list[T]:
         """Does the same to all nodes at once; the first failure is raised when all are done."""
         with ThreadPoolExecutor(max_workers=max(1, len(chosen))) as pool:
             return [future.result() for future in [pool.submit(act, n) for n in chosen]]

@@ -1,7 +1,5 @@
 """Prometheus beside a cluster: its settings, with the rules that the distribution ships, and its process."""
 
-from __future__ import annotations
-
 import shutil
 import urllib.request
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """One Kafka process on a host: its files, its start and its end. Knows hosts only through their interface."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Callable, Mapping, Sequence

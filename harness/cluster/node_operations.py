@@ -1,7 +1,5 @@
 """Operations on nodes of a cluster: start, stop, kill, pause, resume, another distribution."""
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Sequence
 

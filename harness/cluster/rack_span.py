@@ -1,7 +1,5 @@
 """Racks that the in-sync replicas of each topic are in, against the required number: pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

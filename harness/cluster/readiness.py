@@ -1,7 +1,5 @@
 """Readiness of nodes: brokers registered and unfenced, controllers following their leader."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 
 from harness.backends.host import ProcessState

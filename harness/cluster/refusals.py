@@ -1,7 +1,5 @@
 """Topics whose writes are refused because too few replicas or racks are in sync: pure."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Literal

@@ -4,8 +4,6 @@ Everything is made for one cluster, readable by its owner alone, and gone with t
 secrets in a file of their own (Kafka's FileConfigProvider), so that server.properties, which is collected, has none.
 """
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Sequence
 from datetime import UTC, datetime, timedelta

@@ -1,7 +1,5 @@
 """Rendering server.properties of a node: pure."""
 
-from __future__ import annotations
-
 import javaproperties
 
 from harness.spec.profiles import SMALL_MACHINE, TIMEOUTS, internal_topics

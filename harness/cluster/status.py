@@ -1,7 +1,5 @@
 """The state of a cluster as a table: pure, from the processes' states and the cluster's own view."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import asdict, dataclass, replace
 from typing import Any

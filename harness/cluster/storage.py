@@ -4,8 +4,6 @@ The first controller is formatted by kafka-storage.sh; the others get a copy of 
 each a meta.properties of its own. Nine JVM starts become one.
 """
 
-from __future__ import annotations
-
 import base64
 import tempfile
 import uuid

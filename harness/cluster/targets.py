@@ -1,7 +1,5 @@
 """Targets that move: the leader of a partition, the active controller. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 
 from harness.cluster.cluster_view import View

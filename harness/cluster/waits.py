@@ -1,7 +1,5 @@
 """Waiting for a cluster: nodes ready, replicas in sync, everything healthy."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """The load of this machine's processors between two moments."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import time

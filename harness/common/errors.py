@@ -1,7 +1,5 @@
 """The harness' own error: what failed, what was observed, what to do, and the exit code that belongs to it."""
 
-from __future__ import annotations
-
 from enum import IntEnum
 
 __all__ = ["Exit", "RackspanError", "environment_error", "usage_error"]

@@ -1,7 +1,5 @@
 """Files that need no space of their own where a second name will do."""
 
-from __future__ import annotations
-
 import errno
 import os
 import shutil

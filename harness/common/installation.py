@@ -4,8 +4,6 @@ Gradle builds next to the sources, and nothing may be written into site-packages
 copies its files into the user's cache, in the layout of a checkout, and builds there.
 """
 
-from __future__ import annotations
-
 import hashlib
 import re
 import shutil

@@ -1,7 +1,5 @@
 """The JUnit XML of a test run: `junit.xml` in its results folder, of which the newest is `results/latest`."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """Flags of the JVMs that the harness starts."""
 
-from __future__ import annotations
-
 import os
 
 QUICK = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")  # for JVMs that start fast and live for seconds or minutes

@@ -1,7 +1,5 @@
 """Recognizes the files that the harness wrote by their contents, so that it never replaces a user's file."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from pathlib import Path

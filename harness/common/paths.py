@@ -1,7 +1,5 @@
 """Paths of the project and of the state home with its clusters, and the blocks of loopback addresses."""
 
-from __future__ import annotations
-
 import contextlib
 import errno
 import fcntl

@@ -1,7 +1,5 @@
 """Processes and their parents: who is whose, and ending when the parent is gone, however it went."""
 
-from __future__ import annotations
-
 import ctypes
 import signal
 from collections.abc import Callable
@@ -9,6 +7,8 @@ from contextlib import suppress
 from pathlib import Path
 from types import FrameType
 from typing import NoReturn
+
+lazy import psutil
 
 _PR_SET_PDEATHSIG = 1
 _PR_SET_CHILD_SUBREAPER = 36
@@ -47,7 +47,6 @@ def interrupt(number: int, frame: FrameType | None) -> NoReturn:
 
 def children(parent: int) -> list[int]:
     """Processes whose parent that is and that have not ended."""
-    import psutil  # here, as every command would wait for it
 
     found = []
     with suppress(psutil.NoSuchProcess):

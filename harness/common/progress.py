@@ -1,7 +1,5 @@
 """Progress of long work: steps that begin, report what they observe, and end."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator
 

@@ -3,8 +3,6 @@
 A race that loses a record or leaves a partition offline may show up in one run out of many, so a retry would hide it.
 """
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """The seed of random tests. It is fixed unless `rackspan test` is given --full or --seed."""
 
-from __future__ import annotations
-
 import os
 
 VARIABLE = "RACKSPAN_TEST_SEED"  # The JUnit tests read it too.

@@ -1,7 +1,5 @@
 """Running a program that reports its progress on standard error and prints its result on standard output."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

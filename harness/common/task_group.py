@@ -1,17 +1,12 @@
 """A group of tasks that end together: what several threads have started is ended as one."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import CancelledError, ThreadPoolExecutor
-from typing import Generic, TypeVar
-
-T = TypeVar("T")
 
 
-class TaskGroup(Generic[T]):
+class TaskGroup[T]:
     """A group of running tasks. `end` ends one of them; whoever started it waits for it."""
 
     def __init__(self, end: Callable[[T], None]) -> None:

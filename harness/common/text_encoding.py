@@ -1,7 +1,5 @@
 """Makes the command independent of the character set of the user's locale."""
 
-from __future__ import annotations
-
 import codecs
 import io
 import locale

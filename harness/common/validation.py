@@ -1,17 +1,12 @@
 """The YAML reader and validation of `input_files`, with the errors of the harness."""
 
-from __future__ import annotations
-
 from pathlib import Path
-from typing import TypeVar
 
 from pydantic import BaseModel
 
 from harness.common.errors import usage_error
 from harness.input_files import models, reader
 from harness.input_files.errors import InputError
-
-M = TypeVar("M", bound=BaseModel)
 
 
 def read_yaml(path: Path, what: str) -> object:
@@ -22,7 +17,7 @@ def read_yaml(path: Path, what: str) -> object:
         raise usage_error(e.what, observed=e.observed, do=e.do) from None
 
 
-def validated(model: type[M], data: object, *, where: str, what: str, begin: str, do: str) -> M:
+def validated[M: BaseModel](model: type[M], data: object, *, where: str, what: str, begin: str, do: str) -> M:
     """Returns `data` as an instance of the model; see `models.validate`. Raises RackspanError (exit code 2)."""
     try:
         return models.validate(model, data, where=where, what=what, begin=begin, do=do)

@@ -1,17 +1,13 @@
 """Waits for a condition, with a label and a time limit."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TypeVar
 
 from harness.common.errors import Exit, RackspanError
 
 __all__ = ["Pending", "WaitTimeout", "describe", "pause", "wait_for"]
 
-T = TypeVar("T")
 _SLOWER = 0.05  # pauses grow to that part of the time waited
 _SLOWEST = 0.5  # seconds
 
@@ -52,7 +48,7 @@ def describe(error: Exception) -> str:
     return f"{type(error).__name__}: {' '.join(str(error).split())}"
 
 
-def wait_for(
+def wait_for[T](
     label: str,
     probe: Callable[[], T | Pending],
     seconds: float,

@@ -1,7 +1,5 @@
 """The locked files that the build has downloaded and verified."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Building what the harness runs: distributions and the load client, through Gradle."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys

@@ -3,8 +3,6 @@ the modules that Kafka uses, and the distribution. About 190 MB, for engines of 
 volumes and the entry point are those of the Dockerfile, and of the official image.
 """
 
-from __future__ import annotations
-
 import hashlib
 import io
 import json
@@ -88,7 +86,7 @@ def save(file: Path, distribution: Distribution, tag: str, more_variables: Seque
 def save_layer(file: Path, layer: IO[bytes], tag: str, config: Mapping[str, Any]) -> Path:
     """Writes an image of one layer, which is a tar file, in the format of `docker save`."""
     layer.seek(0)
-    digest = hashlib.file_digest(layer, "sha256").hexdigest()  # type: ignore[arg-type]
+    digest = hashlib.file_digest(layer, "sha256").hexdigest()  # type: ignore[call-overload]
     architecture = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), platform.machine())
     root = {"type": "layers", "diff_ids": [f"sha256:{digest}"]}
     documents = {

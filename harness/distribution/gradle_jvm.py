@@ -1,7 +1,5 @@
 """Chooses the JVM that runs Gradle, because a Gradle fails on a Java that is newer than itself."""
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path
@@ -42,12 +40,12 @@ def older_java(program: str, installed: Path = jdk.DEBIAN) -> Path | None:
     if java <= newest:
         return None
     for home in sorted(installed.glob("*")):
-        if jdk.VERSIONS.start <= (jdk.runtime_version(home) or 0) <= newest:
+        if _NEWEST_JAVA[0, 0] <= (jdk.runtime_version(home) or 0) <= newest:
             return home
     if gradle == _OF_DEBIAN:
         return None
     raise environment_error(
         f"Gradle {gradle[0]}.{gradle[1]} does not run on Java {java}",
         observed=f"{program} needs Java {newest} or older, and {installed} has none",
-        do="install Gradle 9.1 or later, or set JAVA_HOME to a JDK 17",
+        do="install Gradle 9.1 or later",
     )

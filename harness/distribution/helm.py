@@ -1,7 +1,5 @@
 """The Helm program that the tests use, and the chart."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

@@ -1,21 +1,21 @@
 """The JDK that compiles and runs Kafka: found on this machine, and put where programs look for it."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
-VERSIONS = range(17, 26)
+# The official classes of Kafka come from this javac. Spark and Scala's compiler support no later one.
+VERSION = 25
+PACKAGE = f"openjdk-{VERSION}-jdk-headless"
 DEBIAN = Path("/usr/lib/jvm")  # where Debian and Ubuntu install theirs
 _RELEASE = re.compile(r'^JAVA_VERSION="(\d+)', re.MULTILINE)
 
 
 def find_jdk(debian: Path = DEBIAN) -> Path | None:
-    """The first with a compiler for 17 to 25: JAVA_HOME, PATH, then /usr/lib/jvm, where 17 and 21 come first."""
-    return next((home for home in _places(debian) if version(home) in VERSIONS), None)
+    """The first JDK 25 of JAVA_HOME, PATH and /usr/lib/jvm."""
+    return next((home for home in _places(debian) if version(home) == VERSION), None)
 
 
 def version(home: Path) -> int | None:
@@ -49,5 +49,4 @@ def _places(debian: Path) -> Iterator[Path]:
         yield Path(given)
     if compiler := shutil.which("javac"):
         yield Path(compiler).resolve().parents[1]
-    for name in ("java-17-openjdk-*", "java-21-openjdk-*", "*"):
-        yield from sorted(debian.glob(name))
+    yield from sorted(debian.glob("*"))

@@ -1,7 +1,5 @@
 """The settings of server.properties that a distribution knows, and which of them are defaults of the cluster."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """Finding Kafka distributions that the build has unpacked."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

@@ -1,7 +1,5 @@
 """Generates the plain Kubernetes manifests from the chart's defaults: `python -m harness.distribution.manifests`."""
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path

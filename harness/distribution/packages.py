@@ -1,7 +1,5 @@
 """What labs download, cached in build/lab: a Debian root folder and programs from conda-forge."""
 
-from __future__ import annotations
-
 import hashlib
 import re
 import shutil

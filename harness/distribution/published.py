@@ -1,7 +1,5 @@
 """Published versions of Apache Kafka, assembled from their jars and the scripts of the stock build."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import tempfile

@@ -1,7 +1,5 @@
 """Finds out that a build would have nothing to do. Gradle does so as well, in five seconds of processor time."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os
@@ -57,7 +55,7 @@ def is_up_to_date(root: Path) -> bool:
     try:
         known = json.loads((root / MARK).read_text(encoding="utf-8"))
         return bool(known == {"inputs": inputs(root), "outputs": outputs(root)} and known["outputs"])
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
 
 

@@ -1,7 +1,5 @@
 """The folder and the PYTHONPATH of whoever runs system tests, and the command line that repeats a test from there."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import shutil

@@ -1,7 +1,5 @@
 """A producer with a third-party client library, as a ducktape service."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pyarrow as pa

@@ -6,8 +6,6 @@ It prints the cluster's name when the cluster is ready, or has failed to start. 
 the session is gone, which closes the pipe, it removes the cluster at once.
 """
 
-from __future__ import annotations
-
 import contextlib
 import os
 import signal

@@ -1,7 +1,5 @@
 """The group consumer of the Java load client as a ducktape service."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from harness.backends.host import Host

@@ -4,11 +4,10 @@ A test is retried only after a set-up failure, and never after an interrupt.
 python -m harness.ducktape_support.ducktape_main ARGUMENTS OF DUCKTAPE
 """
 
-from __future__ import annotations
-
 import ast
 import inspect
 import json
+import multiprocessing
 import os
 import sys
 import textwrap
@@ -127,7 +126,7 @@ def requested_spec(*code: Any) -> str:
     for part in code:
         try:
             tree = ast.parse(textwrap.dedent(inspect.getsource(part)))
-        except (OSError, TypeError, SyntaxError):
+        except OSError, TypeError, SyntaxError:
             continue
         for node in ast.walk(tree):
             if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute) and node.func.attr == "spec":
@@ -155,6 +154,7 @@ class PrivateGlobals(ducktape.SessionContext):  # type: ignore[misc]  # ducktape
 
 def main() -> None:
     """Runs ducktape in the caller's folder, and writes only below the results folder."""
+    multiprocessing.set_start_method("fork")  # The processes of the tests must inherit the following classes.
     runner.TestScheduler = BySpec
     ducktape.TestRunner = SideBySide
     runner_client.RunnerClient = WithNodes

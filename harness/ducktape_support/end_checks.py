@@ -1,7 +1,5 @@
 """Checks of a cluster at the end of a test: error lines since it began, and a clean shutdown."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
 

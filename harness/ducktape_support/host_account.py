@@ -1,7 +1,5 @@
 """A ducktape account over a harness host: every command and file goes through the host, none through ssh."""
 
-from __future__ import annotations
-
 import io
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """A cluster over racks as a ducktape service, around the same code that the `rackspan` command uses."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

@@ -1,7 +1,5 @@
 """Finds what looks like a test in a user's files, and what ducktape passes over without a word."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import re

@@ -1,7 +1,5 @@
 """The Java load client as a ducktape service: one producer and the results of its records."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The machines of a ducktape cluster file as hosts of the ssh backend."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any

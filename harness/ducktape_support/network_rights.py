@@ -1,7 +1,5 @@
 """The rights over networks with which a session starts ducktape."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The options of ducktape that a user passes to a session, or keeps in ducktape's configuration files."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

@@ -3,8 +3,6 @@
 Both are merged into one package. Where both have a module of the same name, the user's is imported.
 """
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Sequence
 from importlib.abc import MetaPathFinder

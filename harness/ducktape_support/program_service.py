@@ -1,7 +1,5 @@
 """A program of the distribution on a client host, as a ducktape service: a Streams application, a Connect worker."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

@@ -4,8 +4,6 @@ Named on ducktape's command line (`--cluster harness.ducktape_support.rack_clust
 machine. It is an isolated node, unless one of Rackspan's services takes it and binds it to a host of its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any

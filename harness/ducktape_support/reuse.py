@@ -1,11 +1,9 @@
 """Comparison of a cluster with what it was at first, so that another test may use it."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 from confluent_kafka import KafkaException
 from confluent_kafka.admin import (  # type: ignore[attr-defined]  # it exports them without saying so
@@ -25,7 +23,6 @@ from harness.spec.cluster_spec import ClusterSpec
 __all__ = ["SECONDS", "Settings", "is_last", "last_of_its_cluster", "made_reusable", "settings"]
 
 SECONDS = 30.0
-Test = TypeVar("Test", bound=Callable[..., Any])
 _LAST = "rackspan_last"
 _REPLICA = re.compile(r".+-\d+")  # a replica's folder; one that is about to be deleted ends in -delete
 _DYNAMIC = {ConfigSource.DYNAMIC_BROKER_CONFIG.value, ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG.value}
@@ -39,7 +36,7 @@ class Settings(BaseModel):
     dynamic: dict[str, str]
 
 
-def last_of_its_cluster(test: Test) -> Test:
+def last_of_its_cluster[Test: Callable[..., Any]](test: Test) -> Test:
     """Marks a test that leaves internal topics or a stopped broker behind: the others of its spec run before it."""
     setattr(test, _LAST, True)
     return test

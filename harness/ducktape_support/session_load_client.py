@@ -1,7 +1,5 @@
 """The resident load client of a session of system tests: found by its tests, ended with it."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

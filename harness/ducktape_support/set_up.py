@@ -1,7 +1,5 @@
 """Recognizes errors from the set-up of a cluster, which tests usually start in their own body."""
 
-from __future__ import annotations
-
 import traceback
 
 from ducktape.tests.runner_client import RunnerClient

@@ -4,8 +4,6 @@ A test takes one and gives it back as it was at first, or it ends it, as every t
 is kept without a test that uses it: the next test with another spec ends it.
 """
 
-from __future__ import annotations
-
 import hashlib
 import os
 import signal

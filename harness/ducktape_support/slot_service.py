@@ -1,7 +1,5 @@
 """The base of Rackspan's services, which work with any ducktape cluster."""
 
-from __future__ import annotations
-
 import os
 from collections import Counter
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Leftovers of killed sessions of system tests."""
 
-from __future__ import annotations
-
 import re
 
 import psutil

@@ -1,7 +1,5 @@
 """The base of client services: one client on a client host, steered by lines, its status lines kept."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from collections.abc import Callable
 from pathlib import Path

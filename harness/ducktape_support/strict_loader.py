@@ -1,7 +1,5 @@
 """A ducktape loader that fails where ducktape's own logs a warning and runs the remaining tests."""
 
-from __future__ import annotations
-
 import importlib
 import inspect
 import json

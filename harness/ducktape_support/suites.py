@@ -1,7 +1,5 @@
 """Suites and paths of system tests that a user names, and the files and folders that these stand for."""
 
-from __future__ import annotations
-
 import glob
 import os
 import re

@@ -1,7 +1,5 @@
 """Shared by all faults: heal first, begin, heal again, and an event for each."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any, Protocol

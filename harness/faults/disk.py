@@ -5,8 +5,6 @@ of its own and leaves nothing behind: it ends with the process. Every write that
 too large` where a full disk has `No space left on device`), and Kafka treats both alike.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

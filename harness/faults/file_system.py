@@ -1,7 +1,5 @@
 """Faults of real file systems: hung, slow, failing and full disks. They need root and `mount_disks`."""
 
-from __future__ import annotations
-
 import shutil
 import threading
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """Faults in force in a cluster, whoever made them, and healing all of them."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass

@@ -4,8 +4,6 @@ What is to be put back is written to the cluster's folder before anything is cha
 there after a crash, and `rackspan down` removes it with the rest.
 """
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable, Iterator

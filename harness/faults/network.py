@@ -1,7 +1,5 @@
 """Faults of the network between racks: cuts, delays, a host off the network. Need a backend that can do them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 

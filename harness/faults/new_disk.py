@@ -1,7 +1,5 @@
 """A replaced disk: a node returns with an empty, newly formatted data directory that has a new directory id."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager

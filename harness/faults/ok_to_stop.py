@@ -1,7 +1,5 @@
 """Question before a shutdown: may this broker stop now? `kafka-racks.sh ok-to-stop` of its own distribution answers."""
 
-from __future__ import annotations
-
 from harness.cluster.kafka_cluster import KafkaCluster
 from harness.cluster.node import NO_TOOL
 from harness.common.errors import RackspanError

@@ -1,7 +1,5 @@
 """Planned moves as faults: leaders, and replicas across racks; afterwards all is where it was."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from contextlib import AbstractContextManager
 from typing import Any

@@ -3,8 +3,6 @@
 `kill -9` alone proves little about durability: the operating system still writes what the process had handed to it.
 """
 
-from __future__ import annotations
-
 import shlex
 import tempfile
 from collections.abc import Iterator, Sequence

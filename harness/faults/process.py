@@ -1,7 +1,5 @@
 """Faults of single processes: killed, shut down cleanly, paused."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, Literal

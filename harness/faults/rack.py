@@ -1,7 +1,5 @@
 """A rack is down: every broker and controller that is placed in it."""
 
-from __future__ import annotations
-
 from contextlib import AbstractContextManager
 
 from harness.cluster.kafka_cluster import KafkaCluster

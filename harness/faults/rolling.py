@@ -1,7 +1,5 @@
 """Rolling restarts: node after node is ended and started again."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from harness.cluster.kafka_cluster import KafkaCluster

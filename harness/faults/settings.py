@@ -1,7 +1,5 @@
 """A setting of a topic, or a default of the cluster, has another value for a while."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from contextlib import AbstractContextManager
 from typing import Any

@@ -1,7 +1,5 @@
 """A volume that goes back to a snapshot without a reboot, so that none of its files shows the loss."""
 
-from __future__ import annotations
-
 import shlex
 
 from harness.cluster.kafka_cluster import KafkaCluster

@@ -1,7 +1,5 @@
 """Errors in input files."""
 
-from __future__ import annotations
-
 import difflib
 from collections.abc import Sequence
 

@@ -1,7 +1,5 @@
 """Reads files other than YAML within limits of size and nesting."""
 
-from __future__ import annotations
-
 import gzip
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Mappings and lists that remember the file and line of each entry."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 

@@ -1,11 +1,9 @@
 """The base class of input models, and validation with errors that name the file, the line and the cause."""
 
-from __future__ import annotations
-
 import typing
 from collections.abc import Iterator, Sequence
 from types import NoneType, UnionType
-from typing import Any, Literal, TypeVar
+from typing import Any, Literal
 
 from pydantic import BaseModel, BeforeValidator, ConfigDict, ValidationError, ValidationInfo, field_validator
 
@@ -13,7 +11,6 @@ from harness.input_files.errors import InputError, InvalidValue, quoted, unknown
 from harness.input_files.located import place_of
 from harness.input_files.values import as_number, as_text
 
-M = TypeVar("M", bound=BaseModel)
 _REPORTED = 10  # problems in one error
 _MAPPING, _LIST = "keys with values", "a list"
 # The expected value for each type of pydantic's errors, filled in from the error's context.
@@ -80,7 +77,7 @@ def _converted(value: Any, annotation: Any, path: tuple[str | int, ...]) -> obje
     return as_text(value) if annotation is str else value
 
 
-def validate(model: type[M], data: object, *, where: str, what: str, begin: str, do: str) -> M:
+def validate[M: BaseModel](model: type[M], data: object, *, where: str, what: str, begin: str, do: str) -> M:
     """Returns `data` as an instance of the model. Raises InputError that lists the problems with their lines.
 
     `where` names the source and `what` the kind of input. `begin` is the advice for data that is not a mapping, and

@@ -4,8 +4,6 @@ Keys are always text. A scalar becomes a number or a boolean only if that can be
 other stays text, and the model decides what it means. Duplicate keys and missing values are errors.
 """
 
-from __future__ import annotations
-
 import re
 import sys
 from pathlib import Path
@@ -76,7 +74,7 @@ class _Loader(yaml.BaseLoader):
         """Returns the root nodes of the documents that are not empty."""
         try:
             return [node for _ in iter(self.check_node, False) if not _is_empty(node := self.get_node())]
-        except (ValueError, OverflowError):  # PyYAML does not check the range of \U escapes and of %YAML versions
+        except ValueError, OverflowError:  # PyYAML does not check the range of \U escapes and of %YAML versions
             raise _not_yaml(Place(self._file, self.line + 1), "an escape or a number is out of range") from None
 
     def compose_node(self, parent: Any, index: Any) -> Any:

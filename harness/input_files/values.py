@@ -1,7 +1,5 @@
 """Converts the ordinary ways to write text, numbers, booleans, durations and sizes."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """The tests that apply to a build: those in its patches, Kafka's for the changed classes, and system tests."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The two builds that are compared, and the result of one check."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from harness.common.junit_report import Case, State

@@ -1,7 +1,5 @@
 """A short soak with fixed faults, in which the checker accounts for every acknowledged record."""
 
-from __future__ import annotations
-
 from collections import Counter
 from contextlib import suppress
 from pathlib import Path
@@ -47,7 +45,7 @@ def check_load(build: Build, base: Build, runs: Path, out: Path, progress: Progr
     details = [stopped, f"logs: {out}"]
     try:
         is_base_good = _soak(base, runs, out.with_name(f"{out.name}-on-base"), progress).good
-    except (RackspanError, KafkaException):
+    except RackspanError, KafkaException:
         is_base_good = False
     if is_base_good:
         return Result("failed", f"its cluster stopped working, unlike that of {base.label}", details)

@@ -1,7 +1,5 @@
 """Runs the JMH benchmarks that a custom build's patches add, on the build and on its base."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

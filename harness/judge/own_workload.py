@@ -1,7 +1,5 @@
 """`rackspan run --workload`: the user's loads as further benchmarks of the verdict."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

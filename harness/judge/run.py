@@ -1,7 +1,5 @@
 """Runs all checks and benchmarks of a build, and records them in run folders. The analysis gives the verdict."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Sequence
 from functools import partial

@@ -1,7 +1,5 @@
 """The benchmarks that compare a build with its base."""
 
-from __future__ import annotations
-
 from typing import Any, Literal
 
 from harness.benchmark.campaign import merged

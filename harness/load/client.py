@@ -1,7 +1,5 @@
 """A load client under control, whatever it runs in: steered by lines, its status lines kept."""
 
-from __future__ import annotations
-
 import json
 import threading
 import time

@@ -1,7 +1,5 @@
 """Command lines of the load client; running them is up to the caller (a local process, an account of a test node)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The load clients of one scenario: started, steered, and their records filed in the run folder also on failure."""
 
-from __future__ import annotations
-
 import os
 import tempfile
 from collections.abc import Iterator, Sequence

@@ -4,8 +4,6 @@ The load client's `topics` command administers them, because only Kafka's Java c
 file. It deletes its topics when its input ends, and therefore also after this process was killed.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from pathlib import Path

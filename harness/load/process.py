@@ -1,7 +1,5 @@
 """A load client as a local process of its own."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Sequence
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Record files of the load client to Arrow tables with the columns of schema.json."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The resident load client: one process that serves the runs of many callers, each over a connection of its own."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

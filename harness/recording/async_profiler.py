@@ -1,7 +1,5 @@
 """async-profiler, which samples CPU time also in native code and in the kernel. Flight Recorder sees neither."""
 
-from __future__ import annotations
-
 import platform
 import zipfile
 from pathlib import Path

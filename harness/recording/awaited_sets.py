@@ -1,7 +1,5 @@
 """Replicas that acks=min.insync.replicas waited for at level 2: debug lines of leaders beside the metadata log."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import asdict, dataclass, replace

@@ -1,7 +1,5 @@
 """Times in which min.insync.racks of topics was lowered by a degrade, from the metadata log, and their ledger."""
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any

@@ -1,7 +1,5 @@
 """Electable sets over time, read from the bytes of a controller's metadata log: in milliseconds, without any tool."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterable
 from dataclasses import dataclass, replace

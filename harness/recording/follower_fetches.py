@@ -1,7 +1,5 @@
 """Follower fetches that raised a leader's view of their log end: broker debug lines to rows of the run folder."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 

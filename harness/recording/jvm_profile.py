@@ -1,7 +1,5 @@
 """Profiles a running node of this machine: waits with Flight Recorder, and CPU time with async-profiler."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress

@@ -1,7 +1,5 @@
 """Error lines in what nodes wrote, against a list of those that are expected, each with its reason."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

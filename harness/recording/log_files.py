@@ -1,7 +1,5 @@
 """A broker's files after a power cut, computed from their names, sizes and the recovery points: pure."""
 
-from __future__ import annotations
-
 import re
 import struct
 from collections.abc import Callable, Mapping

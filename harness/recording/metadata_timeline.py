@@ -1,7 +1,5 @@
 """Leaders and in-sync replicas over time, from the metadata log of a controller, as rows of a run folder."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Metrics of Kafka nodes as the JMX exporter serves them, read once or sampled into a run folder."""
 
-from __future__ import annotations
-
 import json
 import threading
 import time

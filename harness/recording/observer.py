@@ -1,7 +1,5 @@
 """A consumer that follows a topic while faults come and go, and queries high watermarks meanwhile."""
 
-from __future__ import annotations
-
 import contextlib
 import logging
 import threading

@@ -1,7 +1,5 @@
 """The value of a load client's record: who wrote it, as which of its records, due when."""
 
-from __future__ import annotations
-
 import struct
 
 MAGIC = 0x52534C31

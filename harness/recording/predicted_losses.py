@@ -1,7 +1,5 @@
 """Prediction for each rack and pair of racks that a run could lose, as `kafka-racks.sh what-if` of its cluster says."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from typing import Any

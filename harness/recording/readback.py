@@ -1,7 +1,5 @@
 """Reading a topic back up to its end offsets, as rows of a run folder."""
 
-from __future__ import annotations
-
 import random
 import sys
 import time

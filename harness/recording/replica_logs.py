@@ -1,7 +1,5 @@
 """Every replica of a topic as it is on disk, from start to end, as rows of a run folder."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

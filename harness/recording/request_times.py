@@ -1,7 +1,5 @@
 """The rows of the table `requests`: Kafka's split of the time of each request, from a broker's request log."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress

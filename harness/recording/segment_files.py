@@ -1,7 +1,5 @@
 """Segments of a log on a node's disk: their names, and their bytes fetched from it."""
 
-from __future__ import annotations
-
 import shlex
 import tempfile
 from pathlib import Path

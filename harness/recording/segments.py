@@ -1,7 +1,5 @@
 """The log of a replica on disk: records above the high watermark too, which no consumer can see."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from harness.cluster.node import KafkaNode

@@ -1,7 +1,5 @@
 """The rows of the table `profiles`: microseconds by stack, from samples, waits and the CPU time of threads. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping

@@ -1,7 +1,5 @@
 """The run folder: written here, read by the analysis; names and types come from schema.json alone."""
 
-from __future__ import annotations
-
 import json
 import os
 import platform

@@ -1,7 +1,5 @@
 """A power cut of all racks, after which each rack's disks are checked without the help of the others."""
 
-from __future__ import annotations
-
 from collections import Counter
 from contextlib import ExitStack
 

@@ -1,7 +1,5 @@
 """The checker as a resident process that evaluates run after run: its start takes longer than a check."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The end of a cycle: files the replicas of a topic for the checker, and compares the same bytes with each other."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path

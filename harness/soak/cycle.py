@@ -1,7 +1,5 @@
 """One evaluated run: load on a topic of its own, faults, healing, and everything read back for the checker."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
 from dataclasses import replace

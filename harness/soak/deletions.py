@@ -1,7 +1,5 @@
 """A deletion that one rack misses, followed by a recovery in which that rack returns first."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 from confluent_kafka import Consumer, Producer, TopicPartition

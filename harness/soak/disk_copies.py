@@ -1,7 +1,5 @@
 """Compares what each rack had on disk after a power cut of all racks with what was acknowledged before it."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The real file systems of a soak, the faults that take whole disks, and their repair as the manual describes it."""
 
-from __future__ import annotations
-
 import tempfile
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

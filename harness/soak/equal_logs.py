@@ -1,7 +1,5 @@
 """Compares the replicas of a log byte for byte, and record for record where compaction has rewritten batches. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise

@@ -1,7 +1,5 @@
 """Faults of a schedule, made on a cluster and healed."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 from contextlib import AbstractContextManager

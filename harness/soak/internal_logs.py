@@ -1,7 +1,5 @@
 """The last check of a soak: the replicas of the internal topics, which have lived through every fault, are equal."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 

@@ -1,7 +1,5 @@
 """The availability check of a soak: partitions get their leaders back without an operator."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from time import monotonic
 

@@ -1,7 +1,5 @@
 """Faults in which one broker or rack loses flushed records, and nothing but its logs can show that."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 
 from harness.admin.reassignment import lead

@@ -1,7 +1,5 @@
 """Changes of min.insync.racks and min.insync.replicas of a cycle's topic during an outage or a recovery."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from time import monotonic
 

@@ -1,7 +1,5 @@
 """A compacted topic with keys and transactions that end while one replica cannot see it."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import closing
 

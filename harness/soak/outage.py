@@ -3,8 +3,6 @@
 `harness.soak.schedule` draws them so that every acknowledged record must survive, and so that no operator is needed.
 """
 
-from __future__ import annotations
-
 from harness.common.wait import pause
 from harness.faults.base import fault as recorded
 from harness.faults.new_disk import replace_disk

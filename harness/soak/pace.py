@@ -1,7 +1,5 @@
 """The pace of a bulk load. It has to rest, because a returning replica can never catch up over a saturated link."""
 
-from __future__ import annotations
-
 import threading
 from time import monotonic
 

@@ -1,7 +1,5 @@
 """A soak in parts, one after another or on several clusters: all parts have the same options, build and checker."""
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Sequence
 from itertools import pairwise

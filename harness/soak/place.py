@@ -1,7 +1,5 @@
 """The cluster and the topic that the faults of a cycle are injected into."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 from harness.cluster.kafka_cluster import KafkaCluster

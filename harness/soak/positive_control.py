@@ -4,8 +4,6 @@ Rack b falls out of sync, rack a continues alone and then loses its power, b com
 eligible leader replicas are kept; see docs/results/durability.md).
 """
 
-from __future__ import annotations
-
 import contextlib
 import random
 from pathlib import Path

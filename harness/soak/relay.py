@@ -1,7 +1,5 @@
 """A soak with the relay on: its settings, its counters across restarts, and the broker that relays now."""
 
-from __future__ import annotations
-
 from collections import Counter
 from contextlib import suppress
 from typing import Any

@@ -1,7 +1,5 @@
 """Results of a soak so far: cycles and their verdicts, as tables and as JSON."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """A soak: one cluster, cycle after cycle of load and seeded faults, each evaluated while the next one runs."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """The additional load of a saturated cycle: bulk writes under retention, and transactions under compaction."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager

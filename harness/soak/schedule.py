@@ -1,7 +1,5 @@
 """Schedule of the faults of a cycle: drawn from a seed, which replays them. Pure."""
 
-from __future__ import annotations
-
 import difflib
 import random
 from collections.abc import Collection, Sequence

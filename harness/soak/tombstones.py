@@ -1,7 +1,5 @@
 """Faults in which a rack misses tombstones and transaction markers for longer than Kafka keeps them."""
 
-from __future__ import annotations
-
 from harness.admin.cluster_defaults import default_of
 from harness.admin.topics import MIN_RACKS, Topics
 from harness.faults.process import nodes_down

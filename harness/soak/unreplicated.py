@@ -1,7 +1,5 @@
 """A pause of a leader that has acknowledged unreplicated records. Kafka keeps them while the leader's session lasts."""
 
-from __future__ import annotations
-
 import shlex
 from contextlib import closing
 

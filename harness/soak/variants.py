@@ -1,7 +1,5 @@
 """The kinds of load that cycles have in turn. Pure."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Literal
 

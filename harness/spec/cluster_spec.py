@@ -1,7 +1,5 @@
 """The cluster spec: what a user declares, validated before anything is started."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

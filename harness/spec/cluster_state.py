@@ -1,7 +1,5 @@
 """The state file of a cluster, from which a later command, also after a crash, takes up the work."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 from typing import Literal

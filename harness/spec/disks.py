@@ -1,7 +1,5 @@
 """The disks of a spec's brokers: their number, their file system, and the speed of an emulated device. Pure data."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 from pydantic import Field, model_validator

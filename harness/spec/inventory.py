@@ -1,7 +1,5 @@
 """Machines that are there already: read from an inventory, and which of them each node of a cluster gets."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections import Counter

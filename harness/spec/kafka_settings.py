@@ -1,7 +1,5 @@
 """Kafka settings in specs and workloads: converts values to the text that Kafka reads, and rejects misspelt names."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from fractions import Fraction

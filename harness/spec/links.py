@@ -1,7 +1,5 @@
 """Links between racks as values: what is requested, what is cut, and the packet filter that makes it so. Pure."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import combinations, permutations

@@ -1,7 +1,5 @@
 """Names of nodes, from racks and counts."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 

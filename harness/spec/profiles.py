@@ -1,7 +1,5 @@
 """Settings that clusters start from: small-machine sizes, and two profiles of fault-detection times."""
 
-from __future__ import annotations
-
 from typing import Literal
 
 __all__ = ["TIMEOUTS_ONLY"]

@@ -1,7 +1,5 @@
 """The level of rackspan.version that a spec gives to a new cluster, or that it has without one."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

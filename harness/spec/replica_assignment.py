@@ -1,7 +1,5 @@
 """The replica assignment of a scenario's topic."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from harness.spec.topology import Node

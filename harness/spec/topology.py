@@ -1,7 +1,5 @@
 """From a spec to the nodes of a cluster: pure, nothing is started here."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from itertools import cycle, islice

@@ -1,7 +1,5 @@
 """The files of a checkout that differ from a commit."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Checkstyle and shellcheck: the files that each one checks, and its command."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

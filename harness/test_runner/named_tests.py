@@ -1,7 +1,5 @@
 """The system tests that a user names, with their build and their ducktape options, as one stage."""
 
-from __future__ import annotations
-
 import json
 import sys
 from collections.abc import Sequence

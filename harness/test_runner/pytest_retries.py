@@ -1,7 +1,5 @@
 """A pytest plugin that lets pytest-rerunfailures retry a test only if every error of the attempt is retryable."""
 
-from __future__ import annotations
-
 from collections.abc import Generator
 from functools import partial
 

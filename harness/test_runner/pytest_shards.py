@@ -1,7 +1,5 @@
 """A pytest plugin that runs every n-th of the selected test files. Files stay whole, as their tests share fixtures."""
 
-from __future__ import annotations
-
 import pytest
 
 

@@ -1,7 +1,5 @@
 """Tests of pytest that passed at their second attempt only, as the log of their stage has them."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Shards of the tests that are too long for every run. CI runs one of them."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Sequence
 from dataclasses import dataclass

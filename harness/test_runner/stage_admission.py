@@ -1,7 +1,5 @@
 """Admission of stages: a stated number at a time, and more of them while the processors are idle."""
 
-from __future__ import annotations
-
 import contextlib
 import threading
 import time

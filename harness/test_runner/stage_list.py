@@ -1,7 +1,5 @@
 """The stages of the project's tests: what each runs, by default and with --full."""
 
-from __future__ import annotations
-
 import difflib
 import importlib.util
 import shlex

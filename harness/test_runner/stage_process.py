@@ -6,8 +6,6 @@ Brokers outlive the scripts that start them. Here, and not with the machine's fi
 their time counts, and whoever ends the stage finds them.
 """
 
-from __future__ import annotations
-
 import os
 import resource
 import signal

@@ -1,7 +1,5 @@
 """Stages for the options --safety, --shard and --changed of `rackspan test`."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 from pathlib import Path

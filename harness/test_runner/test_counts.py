@@ -1,7 +1,5 @@
 """JUnit XML files: their tests and counts, and the file of a stage without a test framework."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Work in named stages, each a program with a log, a time limit and its processor time, summed up in the end."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Times of a test run as JSON: each stage, and the slowest tests, so that the next one to shorten is known."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from dataclasses import asdict

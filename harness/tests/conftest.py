@@ -1,7 +1,5 @@
 """Fixtures of the harness' tests: a state home of their own, and small clusters of the stock distribution."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 import tempfile

@@ -5,8 +5,6 @@
 runs a command where this engine's networks can be reached, with $DOCKER_HOST set. Needs root.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

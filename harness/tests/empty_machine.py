@@ -1,12 +1,10 @@
-"""Both commands of the README on a machine that has nothing: a fresh Debian, as root and as an ordinary user.
+"""Both commands of the README on a fresh Debian that has only Python and a JDK, as root and as an ordinary user.
 
     python -m harness.tests.empty_machine [--as root|user] [--command "./rackspan test"] [--results FOLDER]
 
 Needs root and debootstrap (exit code 4 without). The last commit is cloned into a home; commands run as in a script's
 background. An ordinary user's machine gets exactly the packages that the first command names. Everything is removed.
 """
-
-from __future__ import annotations
 
 import argparse
 import re
@@ -128,6 +126,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     try:
         with steps.step("debootstrap") as log:
             base = make_root(folder / "base", log)
+            base.add_languages()
             bare_clone(base.folder / "srv" / "rackspan.git")
         for user in options.users or USERS:
             machine = base.copy_to(folder / user)

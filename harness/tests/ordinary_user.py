@@ -2,12 +2,10 @@
 
     python -m harness.tests.ordinary_user [--results FOLDER] [--gradle PROGRAM] [--keep FOLDER]
 
-The commands run without root, with a current Gradle and the newest JDK of this machine, in a path with spaces and an
-ASCII locale, and with SPARK_HOME and PYTHONPATH set for another Spark. The last commit is cloned. Without --gradle,
-this needs micromamba, mamba or conda (exit code 4).
+The commands run without root, with a current Gradle, in a path with spaces and an ASCII locale, and with SPARK_HOME and
+PYTHONPATH set for another Spark. The last commit is cloned. Without --gradle, this needs micromamba, mamba or conda
+(exit code 4).
 """
-
-from __future__ import annotations
 
 import argparse
 import json
@@ -43,7 +41,7 @@ class User:
             "HOME": str(home),
             "GRADLE_USER_HOME": str(home / ".gradle"),  # A JVM ignores HOME.
             "PATH": f"{gradle.parent}:{os.environ['PATH']}",
-            "JAVA_HOME": str(_newest_jdk()),
+            "JAVA_HOME": str(jdk.find_jdk() or ""),
             "LC_ALL": "C",
             "PYTHONUTF8": "0",
             "SPARK_HOME": str(self._spark),
@@ -73,13 +71,6 @@ class User:
         who = self._account
         become = ["setpriv", f"--reuid={who.pw_uid}", f"--regid={who.pw_gid}", "--clear-groups"] if who else []
         _execute([*become, "./rackspan", *arguments], log, self.clone, self._environment)
-
-
-def _newest_jdk() -> Path:
-    homes = [home for home in (jdk.find_jdk(), *jdk.DEBIAN.glob("*")) if home and jdk.version(home) in jdk.VERSIONS]
-    if not homes:
-        raise environment_error("no JDK 17 to 25", observed=f"none in {jdk.DEBIAN}", do="install one")
-    return max(homes, key=lambda home: jdk.version(home) or 0)
 
 
 def _current_gradle(folder: Path, log: Path) -> Path:

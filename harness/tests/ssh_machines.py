@@ -6,8 +6,6 @@ runs a command where these machines can be reached, with their inventory in $INV
 root, since sshd does.
 """
 
-from __future__ import annotations
-
 import os
 import shlex
 import shutil

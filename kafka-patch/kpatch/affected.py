@@ -7,8 +7,6 @@ The answer may name too many sources, but never too few. A class depends on anot
 - It has a copy of a method, which scalac's optimiser has inlined, perhaps through other inlined methods.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from functools import cached_property

@@ -1,7 +1,5 @@
 """`gradle benchmark`: JMH on the official jars and on the patched ones, in JVMs that take turns."""
 
-from __future__ import annotations
-
 import json
 import os
 import random
@@ -13,7 +11,7 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 
 from kpatch import compile as compiler
-from kpatch import junit, own_files, paths, toolchain, upstream
+from kpatch import junit, own_files, paths, upstream
 from kpatch.benchmark_table import ENOUGH, Cell, Round, parse, table
 from kpatch.errors import KpatchError
 from kpatch.files import replacing
@@ -102,9 +100,7 @@ def _compiled(classes: Path, jars: Sequence[Path]) -> Path:
     classes.mkdir(parents=True)
     sources = sorted(SOURCES.rglob("*.java"))
     fixtures = ["-sourcepath", str(junit.TESTS / "java"), "-implicit:class"]
-    # Newer compilers run annotation processors only with an option.
-    processors = ["-proc:full"] if toolchain.javac_major() >= 21 else []
-    command = [compiler.tools().javac, *processors, *fixtures, "--release", "17", "-nowarn"]
+    command = [compiler.tools().javac, "-proc:full", *fixtures, "--release", "17", "-nowarn"]
     command += ["-d", str(classes), "-cp", _join(jars), *map(str, sources)]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     if done.returncode:

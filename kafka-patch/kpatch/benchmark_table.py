@@ -1,7 +1,5 @@
 """Results of the JMH benchmarks by round, and the table that compares them with stock. Pure."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The lines that each of a user's patches changes, numbered as in the sources that are compiled."""
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Lists the classes of a distribution that are not the official ones, with their patches: `changed-classes.txt`."""
 
-from __future__ import annotations
-
 import zipfile
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath

@@ -1,7 +1,5 @@
 """`checkPatches`: a patch folder that can be trusted. Each failed check is one line."""
 
-from __future__ import annotations
-
 import tempfile
 from pathlib import Path
 

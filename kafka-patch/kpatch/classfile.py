@@ -1,7 +1,5 @@
 """Reads the parts of a class file that a compiler copies into other classes or checks them against."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Iterator
 from dataclasses import dataclass, field

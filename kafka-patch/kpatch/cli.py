@@ -1,7 +1,5 @@
 """Command line of the Gradle tasks: `python -m kpatch`."""
 
-from __future__ import annotations
-
 import argparse
 import shlex
 import shutil
@@ -31,6 +29,7 @@ from kpatch import (
 from kpatch import compile as compiler
 from kpatch.benchmark_table import ENOUGH
 from kpatch.errors import KpatchError
+lazy from kpatch import custom, custom_build, dashboard, sbom
 
 
 def _say(line: str) -> None:
@@ -94,7 +93,6 @@ def _build(up: upstream.Upstream, args: argparse.Namespace) -> None:
 
 
 def _custom(up: upstream.Upstream, args: argparse.Namespace) -> None:
-    from kpatch import custom, custom_build  # here, as Rackspan's own build needs no library that is not Python's own
 
     if args.check:
         custom_build.check(custom.customized(up, args.name, args.patches, "", args.on))
@@ -106,7 +104,6 @@ def _custom(up: upstream.Upstream, args: argparse.Namespace) -> None:
 
 
 def _package(up: upstream.Upstream, args: argparse.Namespace) -> None:
-    from kpatch import custom_build, sbom  # here, as a build needs no library that is not Python's own
 
     if paths.BASE:
         raise KpatchError("only the main base can be packaged", f"the base is {paths.BASE}", "Omit -Pbase")
@@ -122,7 +119,6 @@ def _package(up: upstream.Upstream, args: argparse.Namespace) -> None:
 
 
 def _dashboard(_: upstream.Upstream, __: argparse.Namespace) -> None:
-    from kpatch import dashboard  # here, as a build would wait for what it imports
 
     print(dashboard.write())
 

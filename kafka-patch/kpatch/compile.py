@@ -1,7 +1,5 @@
 """Runs javac and scalac on the sources of Kafka's modules, with the options that upstream uses."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re
@@ -10,7 +8,6 @@ import subprocess
 import time
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
-from functools import cache
 from pathlib import Path
 
 from kpatch import own_files, paths, upstream
@@ -19,7 +16,7 @@ from kpatch.git import git
 from kpatch.resident import Compile
 
 Progress = Callable[[str], None]
-_INSTALL = "Install a JDK 17: apt-get install openjdk-17-jdk-headless"
+_INSTALL = "Install a JDK 25, and set JAVA_HOME or PATH"
 _STRICT = ("-Xlint:all", "-Werror", "-implicit:none")
 # The warnings that Kafka's own build makes fatal. Those about its class path are not about sources.
 _JAVAC_LINTS = ("-Xlint:all,-serial,-try,-classfile,-path,-options",)
@@ -75,16 +72,8 @@ def inputs() -> str:
 
 
 def javac_version() -> str:
-    """The version of the javac in use, as "17.0.15", without the warnings that a JVM may write beside it."""
-    return _version(tools().javac)
-
-
-@cache
-def _is_17(javac: str) -> bool:
-    return _version(javac).startswith("17")
-
-
-def _version(javac: str) -> str:
+    """The version of the javac in use, as "25.0.3", without the warnings that a JVM may write beside it."""
+    javac = tools().javac
     done = subprocess.run([javac, "-version"], capture_output=True, text=True)
     version = re.search(r"^javac (\S+)$", done.stdout + done.stderr, re.MULTILINE)
     if done.returncode != 0 or version is None:
@@ -187,9 +176,6 @@ def _javac(
     more: Sequence[str],
     sources: list[Path],
 ) -> str:
-    # Each JDK adds lints. Those of JDK 17 are our rules, and a newer one must not fail a user's build.
-    if sources and "-Werror" in more and not _is_17(tool.javac):
-        more = [option for option in more if option != "-Werror"]
     options = ["-proc:none", "-g", "--release", release, "-encoding", "UTF-8", "-d", target, "-cp", _join(path), *more]
     return _run(tool, what, "javac", options, sources)
 

@@ -1,7 +1,5 @@
 """A user's patch folder: the name and digest of its build, and how its patches are ordered and applied."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

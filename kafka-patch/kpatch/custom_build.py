@@ -1,7 +1,5 @@
 """Builds a custom distribution: the classes of Rackspan or of Apache Kafka, brought up to date with more patches."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import shutil

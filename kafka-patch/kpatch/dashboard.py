@@ -1,7 +1,5 @@
 """Generates the Grafana dashboard in `config/monitoring/`. Run `gradle dashboard` after a change."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from pathlib import Path
 

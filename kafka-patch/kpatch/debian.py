@@ -7,8 +7,6 @@ Every build has the same package name, and the version tells them apart. Package
 folder of the records, which purging either one deletes.
 """
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import os

@@ -1,7 +1,5 @@
 """Splits a user's patch into the changes of single files: the output of git diff, git format-patch or diff -u."""
 
-from __future__ import annotations
-
 import os
 import re
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Assembles a distribution: bin/ config/ docker/ libs/ licenses/ LICENSE NOTICE, as a folder and as an archive."""
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import json

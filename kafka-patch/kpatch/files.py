@@ -1,17 +1,16 @@
 """Reads the files of a user's patch folder, and writes files that appear whole or not at all."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+
+lazy import webencodings  # A build without a patch folder needs only the standard library.
 
 from kpatch.errors import KpatchError
 
 
 def read_text(file: Path, limit_kib: int) -> str:
     """The text of a file, in which bytes that are no UTF-8 survive as surrogates. Raises KpatchError."""
-    import webencodings  # here, as a build without a patch folder needs no library that is not Python's own
 
     try:
         with file.open("rb") as stream:

@@ -1,7 +1,5 @@
 """Git, made independent of whoever runs it: no user or system configuration, fixed committer."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

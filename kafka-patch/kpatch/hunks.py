@@ -1,7 +1,5 @@
 """Applies the changes of a user's patch to the files of a git repository."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

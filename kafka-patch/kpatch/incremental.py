@@ -1,7 +1,5 @@
 """Compiles changed sources, and then every source that the results affect, until no class is out of date."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 import time

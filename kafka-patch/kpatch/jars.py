@@ -1,7 +1,5 @@
 """Repacks the official jars with other classes; the same inputs give the same bytes."""
 
-from __future__ import annotations
-
 import re
 import zipfile
 from collections.abc import Iterable, Mapping

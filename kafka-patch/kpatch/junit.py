@@ -1,7 +1,5 @@
 """Runs JUnit classes on a distribution's jars: our own tests, or upstream's compiled ones by name."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path
@@ -46,8 +44,6 @@ def run(libs: Path, out: Path, classes: list[str]) -> int:
     folder = out / "tmp"
     folder.mkdir(parents=True, exist_ok=True)
     command = [compiler.tools().java, "-Xmx2g", *(() if classes else _BRIEF)]
-    # Starting at JDK 24, a JVM with this option does not start.
-    command += ["-Djava.security.manager=allow"] if int(compiler.javac_version()[:2]) < 24 else []
     command.append(f"-Djava.io.tmpdir={folder}")
     # Bytes on the wire and records in the metadata log are compared with those of the official classes.
     command.append(f"-Drackspan.stock.path={os.pathsep.join(map(str, _official()))}")

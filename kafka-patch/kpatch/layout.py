@@ -1,7 +1,5 @@
 """Maps the files that a patch names to the work tree, and says what becomes of those that have no place there."""
 
-from __future__ import annotations
-
 import re
 from enum import Enum
 

@@ -1,7 +1,5 @@
 """The file `libraries.toml` of a patch folder: third-party jars that a custom build adds or replaces."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import os

@@ -1,7 +1,5 @@
 """Writes `licenses/`: the licences of all jars in `libs/`, with the notices that the jars bring."""
 
-from __future__ import annotations
-
 import json
 import re
 import tomllib

@@ -1,7 +1,5 @@
 """Writes `build/maven`, a repository with the patched Java client: jar, sources, documentation, POM and metadata."""
 
-from __future__ import annotations
-
 import hashlib
 import shutil
 import subprocess

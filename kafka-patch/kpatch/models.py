@@ -1,7 +1,5 @@
 """`gradle models`: TLC on the models of kafka-patch/models, each check against what models.toml expects of it."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -3,8 +3,6 @@
 They are made without the whole tree of sources, so that a patch that does not apply is rejected at once.
 """
 
-from __future__ import annotations
-
 import zipfile
 from collections import defaultdict
 from collections.abc import Iterable

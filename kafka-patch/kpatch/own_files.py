@@ -1,7 +1,5 @@
 """Removes the output of an earlier build, but no file that the build did not write."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 import re

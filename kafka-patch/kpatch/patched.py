@@ -1,7 +1,5 @@
 """Rackspan's own build: its patched sources, and the classes that replace official ones."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from kpatch import compile as compiler

@@ -1,7 +1,5 @@
 """Proof that the series compiles patch by patch: each prefix, with those of our own classes that it needs."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Mapping
 from pathlib import Path

@@ -3,8 +3,6 @@
 Files have the paths of the work tree: `artifact/package/File.java` and `artifact/package/File.class`.
 """
 
-from __future__ import annotations
-
 import re
 import zipfile
 from collections import defaultdict

@@ -1,7 +1,5 @@
 """javac and scalac in one long-lived JVM. A warm compiler is several times faster than a new process."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Callable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Shows patches with the context lines that the stored series omits."""
 
-from __future__ import annotations
-
 import difflib
 import tempfile
 from pathlib import Path

@@ -4,8 +4,6 @@ It names every jar of `libs/` by its Maven coordinates. A changed one keeps thos
 are listed by these; it has the official jar as its ancestor, and the patches that change it.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 import uuid

@@ -3,8 +3,6 @@
 They hold what the JVM's members do not: constants, parameter names, implicits, type aliases and Scala's types.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import cache
 

@@ -1,7 +1,5 @@
 """Runs Kafka's message generator for the modules whose schemas a custom build changes."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import tempfile

@@ -1,7 +1,5 @@
 """Writes the scripts of `bin/` that start one class, from the table `dist/scripts.toml`."""
 
-from __future__ import annotations
-
 import tomllib
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Patch files and their order: pure parsing, no git."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from pathlib import Path

@@ -1,7 +1,5 @@
 """`gradle simulate`: many seeded histories of a cluster of the real classes, in one JVM without JUnit."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -3,8 +3,6 @@
 A process connects to the socket that `RACKSPAN_TURNS` names. Before each turn it writes a byte and waits for one.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import socket

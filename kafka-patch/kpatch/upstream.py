@@ -1,7 +1,5 @@
 """The pinned base: its versions (`upstream.toml`) and its verified files (`artifacts.json`)."""
 
-from __future__ import annotations
-
 import json
 import re
 import tomllib

@@ -1,7 +1,5 @@
 """The versions of libraries that a user's patches set in Kafka's Gradle files, which the build does not run."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The patched source tree: a git repository with one commit for the base and one for each patch."""
 
-from __future__ import annotations
-
 import re
 import shutil
 import tempfile

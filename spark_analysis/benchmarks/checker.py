@@ -4,8 +4,6 @@ Each size runs in a process and a Spark of its own with the memory given. Rows a
 its producer, one of its consumer and one of each of three replicas. Prints a Markdown table.
 """
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import json

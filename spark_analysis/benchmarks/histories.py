@@ -1,7 +1,5 @@
 """A history of any size as a run folder: a healthy cluster's, with a few anomalies planted at known places."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from pathlib import Path

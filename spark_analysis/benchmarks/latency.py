@@ -5,8 +5,6 @@ with a heavy tail). Measured is the time from a started session to all quantiles
 `report` does. `--counts` makes histogram rows in place of records, as long campaigns keep them.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import shutil

@@ -1,7 +1,5 @@
 """Rules on acknowledged records at the offset that their acknowledgement says; what is not there goes to `records`."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Kinds of anomalies, named as in Jepsen's Kafka workload where it has one."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 

@@ -3,8 +3,6 @@
 What a bucket cannot know of its neighbours comes as `Carry`; without it `Summary` says what they need to know.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 

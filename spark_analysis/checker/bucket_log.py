@@ -1,7 +1,5 @@
 """The logs of all replicas in one bucket, offset by offset: what they agree on, and the rows where they do not."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property

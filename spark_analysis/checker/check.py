@@ -1,7 +1,5 @@
 """The verdict on one run, with the full history of each anomaly."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

@@ -5,8 +5,6 @@ Otherwise the topic is compacted: the producer `overwriting` uses one key, and a
 are idempotent, and each topic is evaluated in the driver's memory.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 

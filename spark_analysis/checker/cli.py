@@ -1,7 +1,5 @@
 """Verdicts of runs: `python -m spark_analysis check RUN... --out DIR`; verdicts go to stdout, progress to stderr."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

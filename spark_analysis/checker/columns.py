@@ -1,7 +1,5 @@
 """Columns of rows that travel between tasks: NumPy arrays, small integers in the place of names."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -103,7 +101,7 @@ class Names:
 
 def among(codes: Array, names: Sequence[str], wanted: Container[str]) -> Array:
     """True for the codes of the names that are wanted."""
-    return np.array([name in wanted for name in names] or [False], bool)[codes]
+    return np.asarray(np.array([name in wanted for name in names] or [False], bool)[codes])
 
 
 def groups(*keys: Array) -> tuple[Array, Array]:

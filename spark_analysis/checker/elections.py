@@ -4,8 +4,6 @@ The acknowledgement says that min.insync.replicas in-sync replicas in min.insync
 among them. Another in-sync replica may lack it, and may be elected; the others then cut their logs back to its own.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Any
 

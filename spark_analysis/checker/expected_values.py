@@ -5,8 +5,6 @@ A value is a fixed noise that follows from the producer's name, with due time an
 noise each by itself, so that tables give the checksum of millions of values in one pass.
 """
 
-from __future__ import annotations
-
 import struct
 import zlib
 from functools import cache

@@ -1,7 +1,5 @@
 """Promises that were really tried, and those that were not: a rule that could evaluate nothing has shown nothing."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 
 from spark_analysis.checker.anomalies import KINDS

@@ -1,7 +1,5 @@
 """Facts of a run that every part of a check knows: settings of producers, replicas read, states of partitions."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any

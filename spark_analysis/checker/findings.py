@@ -1,7 +1,5 @@
 """The anomalies found: how many of each kind, and the first of each."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass, field

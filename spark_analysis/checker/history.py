@@ -1,7 +1,5 @@
 """A run folder as the checker reads it: the small tables and notes, and which files hold the large ones."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Rules on the logs of replicas: each log by itself, and against the others."""
 
-from __future__ import annotations
-
 import numpy as np
 
 from spark_analysis.checker.bucket_log import BucketLog

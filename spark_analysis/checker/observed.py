@@ -1,7 +1,5 @@
 """The extent to which a run was observed: an observer that ended early has nothing of what came then."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 

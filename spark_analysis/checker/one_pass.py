@@ -4,8 +4,6 @@ All large tables are read once, and a bucket's rows are evaluated together. What
 whose border something is wrong, consumers that went back, acknowledgements of records that are somewhere else as well.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Sequence
 from dataclasses import dataclass, replace

@@ -1,7 +1,5 @@
 """The verdict as plain text and as one page."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from datetime import UTC, datetime

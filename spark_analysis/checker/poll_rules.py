@@ -1,7 +1,5 @@
 """Rules on the records that consumers received during the run."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The history of an anomaly's record and of its place in the log, from all tables of the run."""
 
-from __future__ import annotations
-
 from itertools import chain
 from typing import Any
 

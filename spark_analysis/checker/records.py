@@ -4,8 +4,6 @@ A record in the log without an acknowledgement among these may have one that mat
 are handed back in the first round, and come again with their acknowledgements from the table.
 """
 
-from __future__ import annotations
-
 import json
 import zlib
 from collections.abc import Callable, Iterator, Sequence
@@ -55,7 +53,7 @@ def to_slots(one: Piece, slots: int) -> Iterator[tuple[int, Piece]]:
 def slot(names: Sequence[str], producer: Array, seq: Array, slots: int) -> Array:
     """The slot of each record."""
     codes = np.array([zlib.crc32(name.encode()) for name in names], np.int64)
-    return (codes[producer] + seq) % slots
+    return np.asarray((codes[producer] + seq) % slots)
 
 
 @dataclass(frozen=True)

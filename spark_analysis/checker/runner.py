@@ -1,7 +1,5 @@
 """Two ways to run the same steps: in this process, for what is small, and as tasks of Spark."""
 
-from __future__ import annotations
-
 import tempfile
 import zipfile
 from collections.abc import Callable, Iterable, Iterator, Sequence

@@ -3,8 +3,6 @@
 A file is read in row groups, wherever a task runs; each row group becomes a few pieces of NumPy columns.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
@@ -169,8 +167,8 @@ def of_records(
         mine = np.zeros(len(columns["seq"]), bool)
         for code, name in enumerate(names["producer"]):
             if name in wanted:
-                at = columns["producer"] == code
-                mine[at] = np.isin(columns["seq"][at], wanted[name])
+                own = columns["producer"] == code
+                mine[own] = np.isin(columns["seq"][own], wanted[name])
         if mine.any():
             chosen = {name: column[mine] for name, column in columns.items()}
             for (value,), at in split([slot(names["producer"], chosen["producer"], chosen["seq"])]):

@@ -12,8 +12,6 @@ The end needs no such margin: nobody can act on a state before it is written. A 
 before it in the log had been sent, whatever its own client's times say.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 
 import numpy as np

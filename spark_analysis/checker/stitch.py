@@ -1,7 +1,5 @@
 """Borders between the buckets of a partition: what one bucket says to the others, from their summaries."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 
 import numpy as np

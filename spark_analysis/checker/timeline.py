@@ -1,7 +1,5 @@
 """Rules on acknowledgements and epochs: the metadata log has the leaders and in-sync replicas of every moment."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from itertools import groupby
 from typing import Any

@@ -1,7 +1,5 @@
 """Numbers of records, and the longest time without an acknowledgement, from parts in any order."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass

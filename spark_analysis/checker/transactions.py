@@ -1,7 +1,5 @@
 """Rules on transactions: what a read_committed consumer reads at the end, against how each transaction ended."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Rules on the high watermarks that were observed during the run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

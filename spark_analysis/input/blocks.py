@@ -1,7 +1,5 @@
 """The blocks of a benchmark, from the events of its run."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

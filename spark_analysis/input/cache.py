@@ -5,8 +5,6 @@ One entry a run: `part.json` (its part of the document), `counts/` (kept_counts.
 made in its place, `entry.json` as the last. A damaged one is made again.
 """
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """The clocks of a run: times of records and of events are joined on the monotonic clock, which nobody sets."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any

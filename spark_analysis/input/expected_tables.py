@@ -3,8 +3,6 @@
 Git and object stores do not keep empty folders, so a missing table is empty unless it is one of these.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Run folders as files: manifest, events and the footers of their tables, read and checked without Spark."""
 
-from __future__ import annotations
-
 import hashlib
 from collections import Counter
 from collections.abc import Iterator, Sequence

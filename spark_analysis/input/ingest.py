@@ -1,7 +1,5 @@
 """DataFrames of run folders: folders that folders.py has checked are read by Spark here and nowhere else."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Any
 

@@ -3,8 +3,6 @@
 Rows are those of the table `reads`. It is a Python DataSource over librdkafka, so a session needs no additional jars.
 """
 
-from __future__ import annotations
-
 import struct
 import time
 from collections.abc import Iterator

@@ -5,8 +5,6 @@ digest of every file, the version of this layout and the programs that wrote it,
 made; its own digest is the last of its entries.
 """
 
-from __future__ import annotations
-
 import gzip
 import hashlib
 import json

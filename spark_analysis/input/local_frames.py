@@ -1,7 +1,5 @@
 """DataFrames of a few rows that the driver holds."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 

@@ -3,8 +3,6 @@
 The contract file has all that is noted; keys that are not named here are not looked at.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Any, Literal
 
 from pydantic import BaseModel, ConfigDict, Field, ValidationError

@@ -1,7 +1,5 @@
 """Run folders of older schema versions, read as the present one; the contract file names each change."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from spark_analysis.input import schemas

@@ -1,7 +1,5 @@
 """The version of these programs, and a digest of them."""
 
-from __future__ import annotations
-
 import ast
 import hashlib
 from collections.abc import Iterable, Iterator

@@ -1,7 +1,5 @@
 """Schemas of the run folder, from the contract file by which the harness writes it (data, not code)."""
 
-from __future__ import annotations
-
 import json
 from functools import cache
 from pathlib import Path

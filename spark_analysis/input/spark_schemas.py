@@ -1,7 +1,5 @@
 """Schemas of the run folder's tables as Spark has them."""
 
-from __future__ import annotations
-
 from pyspark.sql.types import DataType, DoubleType, IntegerType, LongType, StringType, StructField, StructType
 
 from spark_analysis.input import schemas

@@ -1,7 +1,5 @@
 """What ran of the patches of a custom build: a table for the page, and sentences for the verdict."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Any

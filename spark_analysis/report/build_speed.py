@@ -1,7 +1,5 @@
 """The speed of a custom build compared with its base: one row for each measure of its benchmarks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from dataclasses import asdict
 from statistics import median

@@ -1,7 +1,5 @@
 """The verdict on a custom build, from the run of its checks and from the benchmarks of the same campaign."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The causes of a difference in words, from the comparison of two profiles."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from typing import Any

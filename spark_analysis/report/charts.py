@@ -1,7 +1,5 @@
 """Pictures as inline SVG whose colours are CSS variables of the page, so that they follow its light or dark theme."""
 
-from __future__ import annotations
-
 import html
 import io
 import re

@@ -1,7 +1,5 @@
 """The raw data of the checks of a custom build. All of it is in the run's manifest."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any

@@ -1,7 +1,5 @@
 """Small results of Spark as values in memory."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pyarrow as pa

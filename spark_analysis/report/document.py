@@ -1,7 +1,5 @@
 """The document: everything that report.json holds and the page shows, from the raw data of runs; without Spark."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from datetime import UTC, datetime
 from importlib.metadata import version

@@ -1,7 +1,5 @@
 """The durability part of the document: acknowledged records against what was read back."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The files of a report: its page, its numbers and its pictures."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Callable

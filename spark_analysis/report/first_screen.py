@@ -1,7 +1,5 @@
 """The first screen of the page: what was lost, what each mode promises and costs, and ratios with their limits."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from operator import itemgetter
 from typing import Any

@@ -1,7 +1,5 @@
 """The plot of ratios: estimate, interval, noise, goal and floor of each, on one logarithmic scale."""
 
-from __future__ import annotations
-
 import math
 import textwrap
 from collections.abc import Sequence

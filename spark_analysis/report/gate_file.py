@@ -1,7 +1,5 @@
 """The file of gates: what a report must show for a change to pass, as YAML; every key is checked when it is read."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Literal
 

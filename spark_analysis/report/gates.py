@@ -1,7 +1,5 @@
 """Gates evaluated by the numbers of report.json: for each gate and run whether it is met, and by which values."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from fnmatch import fnmatchcase

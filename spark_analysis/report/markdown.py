@@ -1,7 +1,5 @@
 """The document as Markdown, for a pull request or a page of documentation: findings and tables of benchmarks."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Tables, lists and headings in Markdown, which show any text as it is."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 

@@ -1,7 +1,5 @@
 """The outage part of the document: records acknowledged, refused and lost, over time."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pyarrow as pa

@@ -1,7 +1,5 @@
 """The raw data of an outage's part of the page: counts over time, answers, silences, and events."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from functools import cached_property

@@ -1,7 +1,5 @@
 """The raw data of an outage from its run folder, by Spark."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace

@@ -3,8 +3,6 @@
 Colours are CSS variables of the page. vega.py also draws each as a picture, for print and pages without scripts.
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from typing import Any

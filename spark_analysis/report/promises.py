@@ -1,7 +1,5 @@
 """The promise of an acknowledgement in each acks mode, and what such a record survives (docs/reference/acks.md)."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from itertools import accumulate
 from typing import Any

@@ -1,7 +1,5 @@
 """The pictures of questions.py. Their vertical unit is a line of text, and they are narrow enough for a phone."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from matplotlib import pyplot as plt

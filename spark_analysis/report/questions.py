@@ -3,8 +3,6 @@
 Each has an `answer` of one sentence, a `note` on how it was measured, and the data of one picture.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

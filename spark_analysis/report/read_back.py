@@ -1,7 +1,5 @@
 """The part of a run that was not read back, so that nobody knows whether it was lost."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from spark_analysis.report import words

@@ -1,7 +1,5 @@
 """The document as one self-contained HTML page, and its pictures as files."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from dataclasses import dataclass, field

@@ -1,7 +1,5 @@
 """The raw data of one run by Spark, and its part of the document. Nothing else of a report needs Spark."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """A part of the document, and the tables behind it."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """Set-ups that suffered the same faults: the acknowledged records that each lost, and its time without writes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from itertools import groupby
 from typing import Any

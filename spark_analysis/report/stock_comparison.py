@@ -1,7 +1,5 @@
 """An outage compared with stock Kafka: some producers of the run wrote to a stock cluster that had the same faults."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

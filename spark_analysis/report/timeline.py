@@ -1,7 +1,5 @@
 """The events of a run as windows, marks and labels, in seconds since its first event or record."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 from typing import Any

@@ -1,7 +1,5 @@
 """The check that the times of a run's records can be trusted."""
 
-from __future__ import annotations
-
 from collections.abc import Container, Iterable, Mapping
 from typing import Any
 

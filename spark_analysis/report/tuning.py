@@ -1,7 +1,5 @@
 """The results of a benchmark's search for the best settings, as text."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

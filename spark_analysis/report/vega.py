@@ -1,7 +1,5 @@
 """Draws plots: as pictures, and in the browser by Vega, Vega-Lite and vega-embed, which the page contains."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 from importlib import metadata

@@ -1,7 +1,5 @@
 """Numbers and findings as text; every number comes from the document."""
 
-from __future__ import annotations
-
 import math
 import re
 from typing import Any

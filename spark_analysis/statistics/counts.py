@@ -4,8 +4,6 @@ A value is a microsecond, or where there are too many the middle of a bucket of 
 (transforms/benchmark.py).
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterator, Sequence
 from typing import Any

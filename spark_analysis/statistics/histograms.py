@@ -3,8 +3,6 @@
 A value is the middle of its bucket, which is at most a thousandth of it wide.
 """
 
-from __future__ import annotations
-
 import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq

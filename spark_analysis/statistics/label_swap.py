@@ -6,8 +6,6 @@ however many of them are stalled. The interval holds each ratio (or shift) that 
 blocks of one mode are made alike by it. Records of one block are never taken apart; plain numbers, no Spark.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass

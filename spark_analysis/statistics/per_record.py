@@ -1,7 +1,5 @@
 """The bytes that one record costs, from the counters that a block recorded."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

@@ -4,8 +4,6 @@ A round in which one mode has no valid block is no pair. If one mode loses more 
 are left are chosen by how that mode did, and their ratio says nothing of it.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 # The numbers of invalid blocks of two modes may be apart by one, or by this share of the blocks that either ran.

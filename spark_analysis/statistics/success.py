@@ -4,8 +4,6 @@ A record without an answer counts as infinitely late in each quantile, since a r
 modes are not compared where one of them leaves more records unanswered: it did less work in the same time.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 # Rates that differ by more than this share of the records are not comparable.

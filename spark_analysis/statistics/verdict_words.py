@@ -1,7 +1,5 @@
 """The words of all verdicts on a ratio of two modes or on a goal; pages, findings and gates use no others."""
 
-from __future__ import annotations
-
 NOT_SHOWN = "not shown: "  # in front of the reason
 # Of a ratio or a goal, where the baseline does not take part twice.
 NO_CONTROL = f"{NOT_SHOWN}no control"

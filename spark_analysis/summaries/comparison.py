@@ -1,7 +1,5 @@
 """The document of a report on summaries: figures side by side, and the limits of such a comparison."""
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Sequence
 from dataclasses import asdict

@@ -4,8 +4,6 @@ A row starts with two dates, or with a date and a thread id. Dates have the user
 end. Numbers are formatted for the JVM's locale.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Iterator, Sequence
@@ -185,7 +183,7 @@ def _row(line: str) -> _Row | None:
             continue
         cells = _cells(line, separator)
         before, figures = cells[: -len(_COLUMNS)], cells[-len(_COLUMNS) :]
-        if len(before) < 2 or not all(map(re.Pattern.fullmatch, _PATTERNS, figures)):
+        if len(before) < 2 or not all(map(re.Pattern.fullmatch, _PATTERNS, figures, strict=True)):
             continue
         mib, mib_per_s, records, rate, join_ms, fetch_ms = map(decimal, figures[:6])
         is_thread_id = len(before[-1]) == 1 and before[-1].isdecimal()

@@ -1,7 +1,5 @@
 """Warnings where the files contradict their grouping, or were not measured under the same load."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from spark_analysis.summaries import e2e_latency

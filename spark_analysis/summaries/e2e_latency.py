@@ -1,7 +1,5 @@
 """Reads the output of kafka-e2e-latency.sh: the latency of every 1,000th record, an average, and percentiles."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from itertools import takewhile

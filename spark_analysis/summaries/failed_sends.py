@@ -1,7 +1,5 @@
 """Finds the exceptions that kafka-producer-perf-test.sh prints for failed records, behind any prefix of a log."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 

@@ -1,7 +1,5 @@
 """Decides which arguments of `report` are summaries, and reads them whatever their encoding."""
 
-from __future__ import annotations
-
 import os
 from collections import Counter
 from collections.abc import Sequence

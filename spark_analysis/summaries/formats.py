@@ -1,7 +1,5 @@
 """Reads the text of one file, which may hold the output of several tools and of several processes."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Sequence
 

@@ -1,7 +1,5 @@
 """Arranges runs into parallel groups, repeats and baselines, and describes the arrangement."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path

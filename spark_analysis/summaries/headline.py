@@ -1,7 +1,5 @@
 """The sentences with which a report on summaries begins."""
 
-from __future__ import annotations
-
 from spark_analysis.summaries.summary import E2E_LATENCY, RDKAFKA_PRODUCER, Summary, number
 
 

@@ -1,7 +1,5 @@
 """The lines of a tool's output without what terminals and editors add, and what a reader found in them."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """Reads the result file of the OpenMessaging Benchmark: one JSON object with totals and per-interval lists."""
 
-from __future__ import annotations
-
 import json
 import statistics
 from collections import Counter

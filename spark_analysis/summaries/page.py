@@ -1,7 +1,5 @@
 """Writes the report on summaries as HTML, Markdown and JSON. Text from the files is escaped in each."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from dataclasses import dataclass

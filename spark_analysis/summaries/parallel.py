@@ -4,8 +4,6 @@ Rates and records add up, and the average and the maximum of all records follow 
 of all records does not, but it lies between the lowest and the highest of the clients' values of that percentile.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Reads the output of kafka-producer-perf-test.sh, which formats its numbers for the JVM's locale."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter

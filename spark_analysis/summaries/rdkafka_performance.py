@@ -4,8 +4,6 @@ Each line counts from the start of its run, and the final line looks like the ot
 therefore its result. The tool's MB has 1,000,000 bytes, so the byte rate is computed from its counters.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Sequence

@@ -4,8 +4,6 @@ Settings come only from the command line of the result's tool, and from the conf
 several processes have started before a result, it gets only the settings that all of them have.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence

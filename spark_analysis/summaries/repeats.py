@@ -1,7 +1,5 @@
 """The repeats of one set-up, and their median."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from statistics import median

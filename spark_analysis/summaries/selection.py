@@ -1,7 +1,5 @@
 """The options that say which results belong together, and the results that their patterns select."""
 
-from __future__ import annotations
-
 import glob
 import os
 import re

@@ -1,7 +1,5 @@
 """Names the options for results that may belong together. A name proves nothing, so it never combines them."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Iterator, Sequence

@@ -1,7 +1,5 @@
 """The figures of one run of another benchmark tool."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 

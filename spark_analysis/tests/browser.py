@@ -1,7 +1,5 @@
 """Chromium without a window, spoken to over a pair of pipes (its DevTools protocol): no port, no further package."""
 
-from __future__ import annotations
-
 import base64
 import fcntl
 import json

@@ -1,7 +1,5 @@
 """One small Spark session for all tests, and what several files of tests look at."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """Many small histories as topics of one run folder, so that one pass of the checker evaluates them all."""
 
-from __future__ import annotations
-
 import copy
 import json
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Ways to corrupt a clean history: each a function of a history and a random source, with the kinds it must bring."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 

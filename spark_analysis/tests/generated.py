@@ -1,7 +1,5 @@
 """Run folders and rows made by hand; the contract file gives the types, nothing of the harness is used."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

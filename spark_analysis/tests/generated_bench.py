@@ -1,7 +1,5 @@
 """Benchmark run folders made by hand, whose ratios, silences and ideal times are known."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any

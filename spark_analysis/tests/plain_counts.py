@@ -3,8 +3,6 @@
 Tests of what follows from the counts take them from here.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from itertools import pairwise
 from pathlib import Path
@@ -109,7 +107,8 @@ def _received(inside: list[tuple[Row, Row]], polls: list[Row]) -> list[Row]:
     first: dict[tuple[str, int], int] = {}
     for poll in polls:
         key = (poll["producer"], poll["seq"])
-        first[key] = min(poll["read_ns"], first.get(key, poll["read_ns"]))
+        read_ns: int = poll["read_ns"]
+        first[key] = min(read_ns, first.get(key, read_ns))
     found: Counter[tuple[Any, ...]] = Counter()
     for block, row in inside:
         if (row["producer"], row["seq"]) in first:

@@ -1,7 +1,5 @@
 """Records beside their ideal quorum in plain Python: what transforms/oracle.py does by Spark."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterable, Sequence
@@ -99,7 +97,8 @@ def _sets(events: Sequence[Row]) -> list[tuple[Row, int]]:
     def place(noted: Row) -> tuple[Any, Any]:
         return noted.get("topic"), noted.get("partition")
 
-    return [(now, then["from_ns"] if place(now) == place(then) else 2**62) for now, then in pairwise([*noted, {}])]
+    ended: list[Row] = [*noted, {}]
+    return [(now, then["from_ns"] if place(now) == place(then) else 2**62) for now, then in pairwise(ended)]
 
 
 def _set_ns(row: Row, held: list[Known], quorum: int | None, sets: list[tuple[Row, int]]) -> int | None:

@@ -1,7 +1,5 @@
 """Made-up histories of a producer with acks=min.insync.replicas: each with the verdict on the record that it lost."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any
 

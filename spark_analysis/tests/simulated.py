@@ -1,7 +1,5 @@
 """Clean histories made up from a seed: whatever a healthy cluster may do, and nothing that it may not."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

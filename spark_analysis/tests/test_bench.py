@@ -1,7 +1,5 @@
 """Parts of a benchmark's analysis on rows with known answers."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A benchmark from its run folder to the page: every goal on runs with a known answer."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Kinds of measurements of campaigns: counts, end to end, stalls, a ramp, a load client that falls behind."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The exit code of `check`, and what it prints, where a run cannot be checked."""
 
-from __future__ import annotations
-
 import io
 import json
 import random

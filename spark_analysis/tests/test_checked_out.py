@@ -1,7 +1,5 @@
 """A run folder from git has no empty folders."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

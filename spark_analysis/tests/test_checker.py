@@ -1,7 +1,5 @@
 """The checker against corrupted histories, each found and named, and against clean ones, where it must be silent."""
 
-from __future__ import annotations
-
 import json
 import random
 import shutil

@@ -1,7 +1,5 @@
 """Buckets: a border between two changes no verdict, nor do tasks of Spark."""
 
-from __future__ import annotations
-
 import random
 from pathlib import Path
 

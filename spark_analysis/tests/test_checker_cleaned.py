@@ -1,7 +1,5 @@
 """Retention and compaction explain only the records that they may remove."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The checker with one rule broken, one after another: each time a corruption that was found no longer is."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The checker on histories with an election by log comparison."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from spark_analysis.checker.check import check

@@ -1,7 +1,5 @@
 """Transactions against what is read with read_committed: silent where they ended as read, and never by themselves."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

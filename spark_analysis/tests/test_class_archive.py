@@ -1,7 +1,5 @@
 """The archive of Spark's classes: used where it fits, never in the way."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import subprocess

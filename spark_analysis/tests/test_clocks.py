@@ -1,7 +1,5 @@
 """A wall clock that is set while a run continues: windows are joined on the monotonic clock, and the run is refused."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

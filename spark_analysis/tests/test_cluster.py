@@ -1,7 +1,5 @@
 """The pipeline on a standalone Spark cluster: a master and two workers, each a process of its own on loopback."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

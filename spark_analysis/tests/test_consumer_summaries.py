@@ -1,7 +1,5 @@
 """Reports on the output of kafka-consumer-perf-test.sh. The samples are real output of Kafka 4.3.1."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Quantiles of counts against exact ones: microseconds as they are, and buckets of generated data."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Damaged events and manifests are refused once, where they are read, whatever the damage is."""
 
-from __future__ import annotations
-
 import copy
 import json
 import random

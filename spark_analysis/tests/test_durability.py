@@ -1,7 +1,5 @@
 """Planted faults of a history are found, and a clean one has none."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from pyspark.sql import DataFrame, SparkSession

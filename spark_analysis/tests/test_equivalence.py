@@ -1,7 +1,5 @@
 """More noise never passes more easily: goals, gates and verdicts on random rounds and random noise."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A benchmark's page: noisy figures, labels as typed, and the same claims for the same layout."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

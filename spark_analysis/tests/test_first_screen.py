@@ -1,7 +1,5 @@
 """The first screen: what was lost, what modes survive, marks of verdicts, and the plot of ratios."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The report on the flush: its price, the power cut of all racks, and the modes that flush."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Gates: what a file may say, and what follows from a report."""
 
-from __future__ import annotations
-
 import copy
 import json
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Counts in place of records: the same quantiles, lags and outcomes as from the records themselves."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """P3 and P4: records beside an ideal quorum, and a paused follower beside a control with as much processor time."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Folders that do not fit are named with what was observed and what to do; the others are still read."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The analysis runs on its own Spark in an environment that is set up for another one."""
 
-from __future__ import annotations
-
 import os
 import sys
 from pathlib import Path

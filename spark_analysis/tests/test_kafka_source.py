@@ -1,7 +1,5 @@
 """The source of records from a cluster, tested without one; harness/tests/load/test_read_back.py has one."""
 
-from __future__ import annotations
-
 import pytest
 from pyspark.sql import SparkSession
 

@@ -1,7 +1,5 @@
 """Counts beside a page: the page follows from them, and files that are not what was written are refused."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Throughput at the knee: its ratios have noise, verdict and headline as those of latency have."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

@@ -1,7 +1,5 @@
 """Ratios and shifts of pooled quantiles with known answers, and how often their intervals hold them."""
 
-from __future__ import annotations
-
 import itertools
 
 import numpy as np

@@ -1,7 +1,5 @@
 """Quantiles against numpy; the sample rule; nothing dropped."""
 
-from __future__ import annotations
-
 import numpy as np
 import pyarrow as pa
 import pytest

@@ -1,7 +1,5 @@
 """The benchmark of the latency analysis: kept as records and as counts it finds the ratio that was put in."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

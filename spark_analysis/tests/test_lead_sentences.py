@@ -1,7 +1,5 @@
 """The sentences at the top of the page, and the goals that it lists."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest

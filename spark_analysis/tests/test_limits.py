@@ -1,7 +1,5 @@
 """Input beyond a limit is refused with that limit, before it is parsed."""
 
-from __future__ import annotations
-
 import gzip
 import shutil
 from pathlib import Path

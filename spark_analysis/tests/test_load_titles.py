@@ -1,7 +1,5 @@
 """A reviewer reads what a benchmark did, and not where it was stored."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

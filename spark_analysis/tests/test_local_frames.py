@@ -1,7 +1,5 @@
 """Rows of the driver as DataFrames."""
 
-from __future__ import annotations
-
 import pytest
 from pyspark.sql import SparkSession
 

@@ -1,7 +1,5 @@
 """Acknowledged records against a cluster: the exit code. harness/tests/load/test_read_back.py has a real cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Run folders, cache and output in an object store: moto's server, which runs here as a store of its own."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Run folders of an older schema version give the report of the present one."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The ideal quorum against a slow and plain computation, on random fetches."""
 
-from __future__ import annotations
-
 import random
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Buckets, silences and first answers with known places."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from pyspark.sql import SparkSession

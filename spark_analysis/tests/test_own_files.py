@@ -1,7 +1,5 @@
 """No verb deletes or overwrites a file that the analysis did not write."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Results are computed once and reused; folders with impossible contents are skipped by name."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import signal

@@ -1,7 +1,5 @@
 """Counts by Spark and counts in plain Python are the same, for all that a benchmark's raw data holds."""
 
-from __future__ import annotations
-
 from dataclasses import fields
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Plots in a real browser: values on hovering, one zoom for all panels, pictures where no script runs."""
 
-from __future__ import annotations
-
 import copy
 from pathlib import Path
 from typing import Any

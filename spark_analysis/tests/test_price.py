@@ -1,7 +1,5 @@
 """The scorecard's comparisons with equal settings and its goals, and a benchmark's bytes, from planted samples."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

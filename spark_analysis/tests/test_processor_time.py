@@ -1,7 +1,5 @@
 """Processor time of the brokers per record: what acknowledging a record costs them, patched beside stock."""
 
-from __future__ import annotations
-
 import json
 import math
 from pathlib import Path

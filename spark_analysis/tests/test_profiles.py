@@ -1,7 +1,5 @@
 """Profiles explain a clear difference: the methods, the phase and the flame graph."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Published figures follow from their data: docs/results/counts/NAME holds counts and the report.md made from them."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A page is computed again from the counts beside it: without run folders, without Spark, and with the same bytes."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess
@@ -23,7 +21,11 @@ PAGES = ("report.html", "report.md", "report.json")
 # No import of Spark or of its bridge works in this process.
 WITHOUT_SPARK = """
 import sys
-sys.modules.update(dict.fromkeys(["pyspark", "py4j"]))
+class Refusal:
+    def find_spec(self, name, path, target=None):
+        if name in ("pyspark", "py4j"):
+            raise ModuleNotFoundError(f"No module named {name!r}")
+sys.meta_path.insert(0, Refusal())
 from spark_analysis.cli import main
 sys.exit(main(sys.argv[1:]))
 """
@@ -73,7 +75,7 @@ def test_a_page_computed_again_without_spark_is_the_same_to_the_byte(made: Path,
 
 def test_this_process_cannot_import_spark(tmp_path: Path) -> None:
     done = without_spark("report", bench_run(tmp_path / "run", rounds=1, per_block=10), "--out", tmp_path / "out")
-    assert done.returncode == DEFECT and "ModuleNotFoundError: No module named 'pyspark.sql'" in done.stderr
+    assert done.returncode == DEFECT and "ModuleNotFoundError: No module named 'pyspark'" in done.stderr
 
 
 def test_counts_are_small(tmp_path: Path) -> None:

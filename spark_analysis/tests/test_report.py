@@ -1,7 +1,5 @@
 """All steps from run folders to the page, on generated runs with known answers."""
 
-from __future__ import annotations
-
 import copy
 import re
 import xml.etree.ElementTree as ElementTree

@@ -1,7 +1,5 @@
 """The scorecard's rows from planted samples, and its page from a run folder and from counts."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

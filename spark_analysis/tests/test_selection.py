@@ -1,7 +1,5 @@
 """Invalid blocks by mode, modes that saturate the machine, and a run beside its plan."""
 
-from __future__ import annotations
-
 import json
 import math
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The session starts on machines that lack what larger ones have, with settings by the size of its input."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Blocks that lack records that were due: a client that died, a file that was cut."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

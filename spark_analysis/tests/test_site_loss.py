@@ -1,7 +1,5 @@
 """Set-ups under the same faults: the page opens with what each lost, and only Rackspan's loss fails its verdict."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Intervals and tests against enumeration, scipy and simulated rounds with a known ratio."""
 
-from __future__ import annotations
-
 import itertools
 import math
 

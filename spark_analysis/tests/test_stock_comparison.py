@@ -1,7 +1,5 @@
 """An outage with a producer on stock Kafka: both clusters are on one timeline, and their figures stay apart."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

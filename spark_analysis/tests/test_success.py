@@ -1,7 +1,5 @@
 """Refusals, silence and losses in a benchmark: none of them may pass for a fast answer."""
 
-from __future__ import annotations
-
 import json
 import math
 from collections.abc import Sequence

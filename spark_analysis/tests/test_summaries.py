@@ -1,7 +1,5 @@
 """Reports on other tools' summaries. The .txt samples are real output of Kafka 4.3.1; the JSON has made-up figures."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -3,8 +3,6 @@
 The samples are real output of Kafka 4.3.1, and of the rdkafka_performance of librdkafka 2.8.0.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from itertools import zip_longest

@@ -1,7 +1,5 @@
 """How a report on summaries groups its results, with and without options, and what it says about that."""
 
-from __future__ import annotations
-
 import gzip
 import json
 import shlex
@@ -202,7 +200,7 @@ def test_options_that_do_not_fit_get_one_error(
 )
 def test_files_that_differ_are_named(report: Report, options: str, second: dict[str, Any], warning: str) -> None:
     save("a", before=f"{COMMAND} linger.ms=0 --throughput 1000\n2026-01-01T10:00:00Z ")
-    save("b", **{"rate": 1001} | second)
+    save("b", **dict(second, rate=second.get("rate", 1001)))
     assert warning in warned(report(".", *options.split()))
 
 

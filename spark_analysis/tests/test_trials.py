@@ -1,7 +1,5 @@
 """The same benchmark on several clusters: one ratio a trial, an interval over trials."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from pathlib import Path
@@ -153,8 +151,9 @@ def test_only_runs_of_the_same_benchmark_are_trials() -> None:
 
 
 def test_trials_share_their_rows_in_the_table_of_modes_and_the_worst_one_shows(tmp_path: Path) -> None:
-    parts = [plain_counts.part(bench_run(tmp_path / name, per_block=50)) | {"run_id": name} for name in "abc"]
-    for part, value_us in zip(parts, (2000, 90_000, 1000), strict=True):
+    parts = [plain_counts.part(bench_run(tmp_path / name, per_block=50)) for name in "abc"]
+    for part, name, value_us in zip(parts, "abc", (2000, 90_000, 1000), strict=True):
+        part["run_id"] = name
         for row in part["bench"]["pooled"]:
             row["value_us"] = value_us if row["per_thousand"] == 500 else None
     parts[1]["bench"]["success"][0].update(rate=0.5, percent="50.00 %")

@@ -1,7 +1,5 @@
 """Blocks of a benchmark: histograms, longest latency and longest silence of each, latency around a fault."""
 
-from __future__ import annotations
-
 from pyspark.sql import Column, DataFrame, Window
 from pyspark.sql import functions as F
 

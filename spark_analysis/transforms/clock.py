@@ -1,7 +1,5 @@
 """Times of records by their clocks, and the traces of a clock that went back or was set."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from pyspark.sql import Column, DataFrame

@@ -1,7 +1,5 @@
 """Acknowledged records against the records read back."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from pyspark.sql import DataFrame, Window

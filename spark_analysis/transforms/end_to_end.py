@@ -1,7 +1,5 @@
 """Latency from the due time of a record until a consumer in the same process received it."""
 
-from __future__ import annotations
-
 from pyspark.sql import DataFrame
 from pyspark.sql import functions as F
 

@@ -1,7 +1,5 @@
 """Latency of acknowledged records from their due time, and outcomes of all records."""
 
-from __future__ import annotations
-
 from pyspark.sql import Column, DataFrame
 from pyspark.sql import functions as F
 

@@ -5,8 +5,6 @@ and the (k-1)-th rack other than the leader's, each by its first follower. Waiti
 for an electable set the last of its members.
 """
 
-from __future__ import annotations
-
 from pyspark.sql import Column, DataFrame, Window
 from pyspark.sql import functions as F
 

@@ -1,7 +1,5 @@
 """An outage over time: what became of the records and when, the latency of acknowledgements, and the silences."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from pyspark.sql import Column, DataFrame, Window

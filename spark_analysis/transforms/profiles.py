@@ -1,7 +1,5 @@
 """Profiles of the brokers: time by method, and the phases of requests."""
 
-from __future__ import annotations
-
 from pyspark.sql import Column, DataFrame, Window
 from pyspark.sql import functions as F
 

@@ -1,7 +1,5 @@
 """Old brokers, old clients and Kafka's own tools: each says clearly whether it knows acks=min.insync.replicas."""
 
-from __future__ import annotations
-
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.load.client import LoadClientError

@@ -2,8 +2,6 @@
 acknowledged is elected only at an operator's request, and a member that returns leads without one.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from harness.common.wait import Pending, wait_for

@@ -1,7 +1,5 @@
 """Idempotent and transactional producers with acks=min.insync.replicas through the death of a leader."""
 
-from __future__ import annotations
-
 from harness.ducktape_support.reuse import last_of_its_cluster
 from harness.faults.process import nodes_down
 from system_tests.lib import acks, expect

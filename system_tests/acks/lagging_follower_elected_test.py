@@ -2,8 +2,6 @@
 acknowledged is lost at level 1 of rackspan.version, and kept at level 2.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager

@@ -2,8 +2,6 @@
 no more. What it acknowledges with acks=min.insync.replicas is lost at level 1 of rackspan.version, and kept at level 2.
 """
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from itertools import product
 

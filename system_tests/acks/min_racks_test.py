@@ -1,7 +1,5 @@
 """Both numbers count: enough replicas in too few racks are not enough for acks=min.insync.replicas."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """One follower is paused while in sync: acks=min.insync.replicas continues, acks=all gets no answer."""
 
-from __future__ import annotations
-
 import time
 
 from harness.common.wait import Pending, wait_for

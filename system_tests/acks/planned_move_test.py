@@ -3,8 +3,6 @@ acknowledged with acks=min.insync.replicas above the high watermark (the window 
 nothing is lost, as only a member of the electable set is elected.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from harness.common.wait import Pending, wait_for

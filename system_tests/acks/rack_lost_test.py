@@ -1,7 +1,5 @@
 """A rack dies under producers with acks=min.insync.replicas: each is answered at once as its topic requires."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from harness.common.wait import Pending, wait_for

@@ -1,7 +1,5 @@
 """ListOffsets(latest) covers every acknowledged record while an in-sync follower holds the high watermark back."""
 
-from __future__ import annotations
-
 import json
 import time
 from concurrent import futures

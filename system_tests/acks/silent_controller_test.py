@@ -2,8 +2,6 @@
 successor as soon as there is one.
 """
 
-from __future__ import annotations
-
 from harness.common.wait import wait_for
 from harness.faults.process import nodes_down
 from system_tests.lib import acks, expect

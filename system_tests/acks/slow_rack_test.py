@@ -1,7 +1,5 @@
 """One rack is far away: acks=min.insync.replicas waits for it only if its racks cannot be found nearer."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from harness.common.wait import Pending, wait_for

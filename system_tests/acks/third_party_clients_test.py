@@ -1,7 +1,5 @@
 """Third-party clients: one that can be configured to send -2, and one that needs the topic setting acks.all.scope."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from confluent_kafka import KafkaException, Producer

@@ -1,7 +1,5 @@
 """Control groups of a sandbox: a child of this process's group in each hierarchy."""
 
-from __future__ import annotations
-
 import errno
 from collections.abc import Iterable
 from dataclasses import dataclass

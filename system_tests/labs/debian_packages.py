@@ -1,7 +1,5 @@
 """Debian packages of this build and of earlier releases, for the systemd lab."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Load on a cluster of a lab, recorded as a run folder and judged by the checker."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Iterator, Mapping, Sequence

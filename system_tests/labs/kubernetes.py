@@ -1,7 +1,5 @@
 """A real Kubernetes with one node in each of three zones, inside a sandbox. It pulls no image."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import shutil

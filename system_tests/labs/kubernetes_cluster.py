@@ -1,7 +1,5 @@
 """A Rackspan cluster in a namespace of the Kubernetes lab, with one broker in each zone."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Callable, Mapping

@@ -1,7 +1,5 @@
 """The network, API server, controllers, scheduler, proxy and name server of the Kubernetes lab."""
 
-from __future__ import annotations
-
 import json
 import secrets
 

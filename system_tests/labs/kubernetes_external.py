@@ -1,7 +1,5 @@
 """The phase of the Kubernetes stage in which a client outside the pod network works through a rolling restart."""
 
-from __future__ import annotations
-
 import secrets
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The phases of the Kubernetes stage that test the roller and the hook against a broken upgrade and lost brokers."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

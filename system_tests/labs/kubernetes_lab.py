@@ -4,8 +4,6 @@ python -m system_tests.labs.kubernetes_lab up [--image ARCHIVE]...
 python -m system_tests.labs.kubernetes_lab exec kubectl get nodes
 """
 
-from __future__ import annotations
-
 import argparse
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """A node of the Kubernetes lab: a kubelet, a container runtime and a disk, which can fail together."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass
 from pathlib import Path

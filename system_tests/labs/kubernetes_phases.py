@@ -1,7 +1,5 @@
 """The phases of the Kubernetes stage that run under load, and the installations that they need."""
 
-from __future__ import annotations
-
 import json
 import re
 from functools import partial

@@ -1,7 +1,5 @@
 """The phase of the Kubernetes stage that installs the chart again on its volumes, with TLS, SASL and the autopilot."""
 
-from __future__ import annotations
-
 import secrets
 from pathlib import Path
 from typing import Any

@@ -3,8 +3,6 @@
 python -m system_tests.labs.kubernetes_stage [--results FOLDER] [--attach] [PHASE...]
 """
 
-from __future__ import annotations
-
 import argparse
 import shutil
 import sys

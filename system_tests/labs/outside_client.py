@@ -3,8 +3,6 @@
 The process reads its task as a line of JSON, and prints a line of JSON once it writes and another once it has ended.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import select

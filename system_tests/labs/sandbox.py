@@ -4,8 +4,6 @@ Inside, the root is a writable copy of the cached Debian, /debian is that Debian
 `Sandbox.files` of this machine. Machine-wide kernel settings are read-only.
 """
 
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import json
@@ -180,7 +178,7 @@ def _clean(folder: Path) -> None:
 def _state(folder: Path) -> dict[str, Any]:
     try:
         return dict(json.loads((folder / "state.json").read_text()))
-    except (FileNotFoundError, ValueError):
+    except FileNotFoundError, ValueError:
         return {}
 
 

@@ -1,7 +1,5 @@
 """What the programs of the lab stages share: prerequisites, signals, errors, exit codes and results."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

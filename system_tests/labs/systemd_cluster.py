@@ -1,7 +1,5 @@
 """A cluster on three machines of the systemd lab, set up and operated with the commands of the documentation."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Machines that boot systemd inside a sandbox, each with its own disk, address and host name."""
 
-from __future__ import annotations
-
 import shutil
 import uuid
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The phases of the systemd stage. Commands that the documentation shows run word for word."""
 
-from __future__ import annotations
-
 import re
 from contextlib import closing
 from pathlib import Path

@@ -3,8 +3,6 @@
 python -m system_tests.labs.systemd_stage [--results FOLDER] [LAB...]
 """
 
-from __future__ import annotations
-
 import argparse
 import sys
 from collections.abc import Callable, Sequence

@@ -1,7 +1,5 @@
 """Shared by the tests of acks=min.insync.replicas: names of metrics, clusters that bear a paused follower, changes."""
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Iterable
 

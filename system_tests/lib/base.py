@@ -1,7 +1,5 @@
 """The base of every system test: a cluster for the time of a block, clients, a run folder, and checks at the end."""
 
-from __future__ import annotations
-
 import signal
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """A producer that writes as fast as it is acknowledged, and the check that the log holds each record once."""
 
-from __future__ import annotations
-
 import threading
 from collections import Counter
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The steps of docs/operations/controllers.md, which run the commands of that page on the hosts of nodes."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Clusters, topics and losses drawn by seed, and what was predicted of them beside what happened."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable
 from dataclasses import dataclass, field

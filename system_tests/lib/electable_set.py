@@ -1,7 +1,5 @@
 """The electable set of a topic with one partition, and its leader."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass
 

@@ -1,7 +1,5 @@
 """Expectations that several tests share, each with a message that shows what was observed instead."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterable
 

@@ -1,7 +1,5 @@
 """Nodes that exit by themselves."""
 
-from __future__ import annotations
-
 import shlex
 from contextlib import suppress
 

@@ -4,10 +4,8 @@ Its fetch requests wait for more bytes than a test writes. A large record in a s
 paused broker, it does not stall clients that connect to it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from confluent_kafka import KafkaError, Producer
 
@@ -15,7 +13,6 @@ from harness.admin.topics import Topics
 from harness.common.wait import Pending, wait_for
 from system_tests.lib import acks
 
-T = TypeVar("T")
 SECONDS = 60.0
 _MIN_BYTES = 400_000
 _FETCH = {
@@ -49,7 +46,7 @@ class HeldFollower:
         self._producer.flush(SECONDS)
         assert errors == [None] * len(self._partitions), f"the follower was not released: {errors}"
 
-    def release_until(self, what: str, probe: Callable[[], T | Pending], seconds: float = SECONDS) -> T:
+    def release_until[T](self, what: str, probe: Callable[[], T | Pending], seconds: float = SECONDS) -> T:
         """Releases the follower repeatedly until the probe has a result. Raises WaitTimeout."""
 
         def released() -> T | Pending:

@@ -1,7 +1,5 @@
 """Answers of kafka-racks.sh as documents."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The listings of kafka-topics.sh: its options for unhealthy partitions."""
 
-from __future__ import annotations
-
 import re
 from concurrent.futures import ThreadPoolExecutor
 

@@ -1,7 +1,5 @@
 """Tests whose racks must be really apart: skipped where the machine cannot have networks of its own."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable
 from typing import Any

@@ -1,7 +1,5 @@
 """Log directories that are replaced by empty, formatted ones."""
 
-from __future__ import annotations
-
 import re
 
 from harness.cluster.node import KafkaNode

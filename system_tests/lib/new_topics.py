@@ -1,7 +1,5 @@
 """Topics that every broker knows when they are made: a client that does not retry may then ask any of them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Steps of recovery tests: crashes that the controller has noticed, degrades, and waits for leaders."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Collection

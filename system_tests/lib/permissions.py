@@ -1,7 +1,5 @@
 """Gives users the ACLs that docs/reference/permissions.md lists for a verb of kafka-racks.sh."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Sequence
 

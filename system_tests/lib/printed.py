@@ -1,7 +1,5 @@
 """Runs the commands that a tool has printed or that a page shows, word for word."""
 
-from __future__ import annotations
-
 import re
 import shlex
 

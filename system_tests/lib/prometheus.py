@@ -1,7 +1,5 @@
 """A Prometheus beside the cluster of a test, with the rules of the distribution; and the mark of tests that need it."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """Distributions of earlier releases, ours and Apache Kafka's, cached in build/releases."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Producers and settings for faults that hit all brokers, after which no leader may have moved."""
 
-from __future__ import annotations
-
 from harness.ducktape_support.kafka_service import KafkaRacks
 
 PRODUCERS = {"idempotent": ("all", "true"), "retried": ("all", "false"), "leader-only": ("1", "false")}

@@ -1,7 +1,5 @@
 """Runs kafka-racks.sh on the host of one node, so that it sees the network as that node's site does."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """Replication streams: their metric, and the check that replicas end with the same bytes."""
 
-from __future__ import annotations
-
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.recording.segment_files import segments

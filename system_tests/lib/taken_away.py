@@ -1,7 +1,5 @@
 """Brokers that are taken away for the time of a block, once the controller has reacted."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping
 from collections.abc import Set as AbstractSet
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The build under test: the distribution in ducktape's globals, for which the name `rackspan` then stands."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Mapping

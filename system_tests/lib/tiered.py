@@ -1,7 +1,5 @@
 """Settings for tiered storage with the local remote store of Kafka's tests."""
 
-from __future__ import annotations
-
 from harness.judge.kafka_tests.classes import artifacts
 from system_tests.lib.base import PATIENT
 

@@ -1,7 +1,5 @@
 """Transactions of librdkafka: single ones, a running series with group offsets, and checks of their outcomes."""
 
-from __future__ import annotations
-
 import threading
 from collections import Counter
 from contextlib import closing

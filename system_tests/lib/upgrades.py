@@ -1,7 +1,5 @@
 """Steps of rolling upgrades, and the errors that restarts cause."""
 
-from __future__ import annotations
-
 import re
 
 from harness.ducktape_support.kafka_service import KafkaRacks

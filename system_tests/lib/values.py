@@ -1,7 +1,5 @@
 """Small text records in partition 0 of a topic, for tests that compare whole logs."""
 
-from __future__ import annotations
-
 import shlex
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Message, Producer, TopicPartition

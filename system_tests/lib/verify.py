@@ -1,7 +1,5 @@
 """`kafka-racks.sh verify`, and the wait for the ISRs that it needs."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

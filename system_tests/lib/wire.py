@@ -1,7 +1,5 @@
 """Bytes on the wire: a topic's metadata with the fields that libraries omit, and produce requests with any."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 import struct

@@ -1,7 +1,5 @@
 """Several topics that are written throughout a test, and the check that they keep their acknowledged records."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterable, Sequence
 from functools import partial

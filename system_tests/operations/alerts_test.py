@@ -1,7 +1,5 @@
 """A real Prometheus with the rules of the distribution, in a real outage."""
 
-from __future__ import annotations
-
 from harness.common.wait import wait_for
 from harness.recording.log_errors import Allowed
 from harness.spec.profiles import TIMEOUTS_ONLY

@@ -1,7 +1,5 @@
 """The procedures of docs/operations/backup.md for one broker and for a whole cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from ducktape.mark import matrix

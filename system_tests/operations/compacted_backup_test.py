@@ -1,7 +1,5 @@
 """The restores of docs/operations/backup.md do not bring back a key that a tombstone has deleted."""
 
-from __future__ import annotations
-
 from confluent_kafka import Producer
 
 from harness.common.wait import wait_for

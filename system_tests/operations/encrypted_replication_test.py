@@ -1,7 +1,5 @@
 """Replication over SASL_SSL in reused buffers and packed messages leaves equal replicas."""
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The remedies under "A node does not start" in docs/operations/outage.md."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """States in which a tool or a response could wrongly say that all is well."""
 
-from __future__ import annotations
-
 from confluent_kafka import KafkaError, KafkaException, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 

@@ -1,7 +1,5 @@
 """The option that `drain` asks for at level 1, where a leader change can lose acks=min.insync.replicas records."""
 
-from __future__ import annotations
-
 from harness.common.wait import wait_for
 from harness.spec.rackspan_level import FEATURE
 from system_tests.lib import outages

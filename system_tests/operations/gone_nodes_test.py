@@ -1,7 +1,5 @@
 """Nodes that no longer exist are removed, as the rejections of a level and of a rack minimum advise."""
 
-from __future__ import annotations
-
 import json
 import re
 

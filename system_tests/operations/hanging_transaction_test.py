@@ -1,7 +1,5 @@
 """A hanging transaction is reported by status and by an alert, and is aborted as the runbook says."""
 
-from __future__ import annotations
-
 import json
 import time
 from typing import Any

@@ -1,7 +1,5 @@
 """The remedies for partitions without a leader, as `recover`, the brokers and the runbooks give them."""
 
-from __future__ import annotations
-
 import re
 from functools import partial
 

@@ -3,8 +3,6 @@
 recovery/disks/replace_test.py returns to the log of a controller, after a broker has served the wrong history.
 """
 
-from __future__ import annotations
-
 import re
 
 from harness.admin.reassignment import lead, reassign

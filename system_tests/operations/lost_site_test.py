@@ -1,7 +1,5 @@
 """The steps that replace-rack and ledger print when a lost site has taken records with it."""
 
-from __future__ import annotations
-
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from system_tests.lib import expect, outages, printed

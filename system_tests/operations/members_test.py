@@ -1,7 +1,5 @@
 """The procedures and warnings of docs/operations/controllers.md for a quorum that has a leader."""
 
-from __future__ import annotations
-
 from harness.cluster.node import KafkaNode
 from harness.cluster.server_properties import AUTO_JOIN
 from harness.common.wait import Pending, wait_for

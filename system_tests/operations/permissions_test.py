@@ -1,7 +1,5 @@
 """The verbs of kafka-racks.sh for users who have the documented ACLs, on all topics or only on some."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The image's readiness check on real nodes: it waits for ISRs and for the quorum, and for nothing else."""
 
-from __future__ import annotations
-
 import re
 
 from confluent_kafka import Producer

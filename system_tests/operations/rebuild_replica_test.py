@@ -1,7 +1,5 @@
 """The remedies of `kafka-racks.sh verify`: its printed steps, and "One replica" in docs/operations/replace.md."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

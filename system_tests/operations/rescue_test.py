@@ -1,7 +1,5 @@
 """The procedure "Rescue the quorum" in docs/operations/controllers.md. RescueTest has the cases of damaged files."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from harness.cluster.node import METADATA, KafkaNode

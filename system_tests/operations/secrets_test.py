@@ -1,7 +1,5 @@
 """An administrator's slips in the settings of a broker and a Connect worker show no password."""
 
-from __future__ import annotations
-
 import base64
 import json
 import tempfile

@@ -1,7 +1,5 @@
 """The core of an outage over SASL_SSL with access control: who may write, change settings and see them."""
 
-from __future__ import annotations
-
 from confluent_kafka.admin import (  # type: ignore[attr-defined]  # it exports them without saying so
     AclBinding,
     AclOperation,

@@ -1,7 +1,5 @@
 """The steps of docs/operations/rolling-restart.md and of ok-to-stop, and then those of a rollback, under load."""
 
-from __future__ import annotations
-
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.process import nodes_down
 from system_tests.lib import expect, outages, printed

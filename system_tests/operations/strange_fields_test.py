@@ -1,7 +1,5 @@
 """Tagged fields as somebody who means harm would send them, to a broker that is at work."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 

@@ -1,7 +1,5 @@
 """Brokers find the successor of a silent controller without waiting for their fetches to time out."""
 
-from __future__ import annotations
-
 from harness.faults.process import nodes_down
 from system_tests.lib import expect
 from system_tests.lib.base import RackTest

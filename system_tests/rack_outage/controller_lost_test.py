@@ -1,7 +1,5 @@
 """The active controller dies while the loss of a broker changes in-sync replicas."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from harness.common.wait import Pending

@@ -2,8 +2,6 @@
 leader and coordinators, although their requests would time out only long after the end of the test.
 """
 
-from __future__ import annotations
-
 import time
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Plan row 5: with the default min.insync.racks=1 the distribution behaves as the unpatched one."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from harness.admin.topics import Topics

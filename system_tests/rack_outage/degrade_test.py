@@ -1,7 +1,5 @@
 """An operator lowers min.insync.racks for a time; the controller keeps that, and restores the former value."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from harness.admin.topics import MIN_RACKS, Topics

@@ -1,7 +1,5 @@
 """kafka-racks.sh drain moves leadership off a rack and back, under load and with automatic leader balancing."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 from typing import Any

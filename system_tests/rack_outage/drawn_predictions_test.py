@@ -1,7 +1,5 @@
 """Predictions of kafka-racks.sh for clusters, topics and losses drawn by seed, beside the real losses."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The gate after the append: what was appended before the rack died is not acknowledged on too few racks."""
 
-from __future__ import annotations
-
 from harness.ducktape_support.steered_service import Row
 from harness.faults.rack import rack_down
 from system_tests.lib import expect

@@ -1,7 +1,5 @@
 """Plan row 3: min.insync.racks lowered to 1 during the outage lets everything continue without a restart."""
 
-from __future__ import annotations
-
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.steered_service import Row

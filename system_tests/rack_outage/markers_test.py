@@ -1,7 +1,5 @@
 """The markers of a transaction that ends in an outage: refused, tried again at a measured pace, and written at last."""
 
-from __future__ import annotations
-
 import time
 
 from confluent_kafka import KafkaError, Producer

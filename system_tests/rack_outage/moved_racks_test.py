@@ -1,7 +1,5 @@
 """Racks change under load: a broker gets another label, replicas are moved into fewer racks and back."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Brokers without broker.rack: they do not start where racks are required, and prevent that racks become required."""
 
-from __future__ import annotations
-
 from harness.common.wait import Pending, wait_for
 from harness.recording.log_errors import Allowed
 from harness.recording.segments import end_offset

@@ -1,7 +1,5 @@
 """Predictions of kafka-racks.sh for a lost rack and for stopped brokers, beside the real loss and the real stops."""
 
-from __future__ import annotations
-
 from contextlib import AbstractContextManager
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Plan row 2: with a rack down, acks=all is refused where too few racks are in sync, and nowhere else."""
 
-from __future__ import annotations
-
 from harness.admin.topics import Topics
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks

@@ -1,7 +1,5 @@
 """kafka-racks.sh recover lists partitions without a leader, and elects the longest logs only on request."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from harness.common.wait import Pending, wait_for

@@ -1,7 +1,5 @@
 """Plan row 6: the rack is back, the ISR recovers, the original value is restored, and produces succeed."""
 
-from __future__ import annotations
-
 from harness.faults.rack import rack_down
 from harness.recording.metrics import total
 from system_tests.lib import expect

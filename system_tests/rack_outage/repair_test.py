@@ -1,7 +1,5 @@
 """A repair of placement that kafka-racks.sh writes, executed under load."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The values of min.insync.racks, the levels where it can be set, and their precedence."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition

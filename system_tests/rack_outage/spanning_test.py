@@ -1,7 +1,5 @@
 """Plan row 1: acks=all succeeds while the in-sync replicas span the required racks."""
 
-from __future__ import annotations
-
 from harness.recording.metrics import total
 from system_tests.lib import expect
 from system_tests.lib.base import PATIENT, RackTest

@@ -1,7 +1,5 @@
 """Third-party producers through an outage: the refusal has a code that they know, and they retry."""
 
-from __future__ import annotations
-
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.rack import rack_down

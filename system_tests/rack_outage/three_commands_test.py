@@ -1,7 +1,5 @@
 """An operator gets 200 topics through the loss of one of two sites with status, degrade and restore."""
 
-from __future__ import annotations
-
 import shlex
 
 from confluent_kafka import Consumer, TopicPartition

@@ -1,7 +1,5 @@
 """Plan row 4: min.insync.replicas and min.insync.racks must both be met, and each refuses with its own error."""
 
-from __future__ import annotations
-
 from harness.faults.process import nodes_down
 from harness.recording.metrics import total
 from harness.recording.segments import end_offset

@@ -1,7 +1,5 @@
 """Three racks of which two are required: with one lost writes continue, with two lost they are refused."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 

@@ -1,7 +1,5 @@
 """The example of the proposal of min.insync.racks: five replicas over three racks, two of which are required."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 

@@ -1,7 +1,5 @@
 """All that waits in an outage beside writes: latest offsets, commits, new groups, transactions; here and on stock."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition

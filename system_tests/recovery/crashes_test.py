@@ -1,7 +1,5 @@
 """Partitions get a leader after crashes without an operator, and the leader has every acknowledged record."""
 
-from __future__ import annotations
-
 from harness.faults.new_disk import replace_disk
 from harness.faults.power import lose_unflushed
 from system_tests.lib import acks, outages

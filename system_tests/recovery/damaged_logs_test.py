@@ -1,7 +1,5 @@
 """A replica with deleted segments or a corrupt batch spreads nothing, and copies the records again."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from ducktape.mark import matrix

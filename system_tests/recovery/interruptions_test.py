@@ -1,7 +1,5 @@
 """Recovery completes although the cluster changes while the controller waits for replicas."""
 
-from __future__ import annotations
-
 from harness.admin.reassignment import submit, wait_reassigned
 from harness.common.wait import pause
 from harness.faults.new_disk import replace_disk

@@ -1,7 +1,5 @@
 """A broker that lost only part of its disk is not mistaken for a complete replica."""
 
-from __future__ import annotations
-
 import re
 import shlex
 

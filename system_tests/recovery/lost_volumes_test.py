@@ -1,7 +1,5 @@
 """The last leader of a topic that requires one rack returns with less than it had, and is not elected."""
 
-from __future__ import annotations
-
 from ducktape.mark import matrix
 
 from harness.faults.new_disk import replace_disk

@@ -1,7 +1,5 @@
 """A change of min.insync.racks during an outage does not weaken the guarantee of older records."""
 
-from __future__ import annotations
-
 import time
 from functools import partial
 from typing import Any

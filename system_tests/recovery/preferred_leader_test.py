@@ -1,7 +1,5 @@
 """A preferred leader outside the electable set is elected while acks=min.insync.replicas is written."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial

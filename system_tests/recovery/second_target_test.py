@@ -1,7 +1,5 @@
 """A reassignment that waits for a broker gets a second target."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Logs lose records in the middle, at the end or at the start, and no acknowledged record is lost with them."""
 
-from __future__ import annotations
-
 import shlex
 from functools import partial
 

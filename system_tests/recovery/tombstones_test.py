@@ -1,7 +1,5 @@
 """A replica that is away for longer than delete.retention.ms still gets every tombstone and transaction marker."""
 
-from __future__ import annotations
-
 from harness.cluster.node import KafkaNode
 from harness.recording.segment_files import settled_segments
 from harness.soak.missed_deletions import MissedDeletions

@@ -1,7 +1,5 @@
 """An unclean election picks the longest log among the live replicas, not the first replica of the assignment."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from harness.common.wait import wait_for

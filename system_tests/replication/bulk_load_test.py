@@ -1,7 +1,5 @@
 """Producers that offer more than a link carries wait in their connections, not in the leader's log."""
 
-from __future__ import annotations
-
 import statistics
 from contextlib import ExitStack
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Writes continue after the loss or isolation of the leader's rack, although no session and no lag limit expires."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import partial

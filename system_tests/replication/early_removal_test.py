@@ -1,7 +1,5 @@
 """A paused follower leaves the ISR early, but only where the remaining replicas meet both minimums."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition

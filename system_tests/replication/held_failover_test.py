@@ -1,7 +1,5 @@
 """Leaders and followers keep Kafka's timing where an earlier action would lose records."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 
 from harness.admin.reassignment import lead, submit

@@ -1,7 +1,5 @@
 """Level 3 under ordinary operations: a forgotten throttle, consumers that read from a follower, changed settings."""
 
-from __future__ import annotations
-
 import json
 from contextlib import closing
 

@@ -1,7 +1,5 @@
 """Read-ahead and fetch streams between distant racks leave the same logs as ordinary replication."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Any
 

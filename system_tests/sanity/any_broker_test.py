@@ -1,7 +1,5 @@
 """Replication, min.insync.replicas, failover and transactions as Apache Kafka defines them."""
 
-from __future__ import annotations
-
 from confluent_kafka import Producer
 
 from harness.common.wait import wait_for

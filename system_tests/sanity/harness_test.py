@@ -1,7 +1,5 @@
 """The harness before anything is tested with it: faults do what they claim, brokers are in the racks of the spec."""
 
-from __future__ import annotations
-
 import socket
 
 from harness.backends.host import ProcessState

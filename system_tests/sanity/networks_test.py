@@ -1,7 +1,5 @@
 """The harness itself: racks that are apart. A producer sees the delay; a cut is proved by a connection that fails."""
 
-from __future__ import annotations
-
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.network import cut
 from system_tests.lib import expect

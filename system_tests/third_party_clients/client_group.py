@@ -1,7 +1,5 @@
 """All clients side by side on one cluster: a topic and a producer each for every scene, and readers."""
 
-from __future__ import annotations
-
 import copy
 import os
 from collections.abc import Callable, Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Records that an idempotent producer writes twice: librdkafka, beside a partition that refuses for good."""
 
-from __future__ import annotations
-
 import threading
 from collections import Counter
 from collections.abc import Callable

@@ -1,7 +1,5 @@
 """Streams, Connect and MirrorMaker 2 of this distribution through the loss of one rack, of two, and their return."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import urllib.request

@@ -1,7 +1,5 @@
 """Transactional franz-go producers with default settings leave a leader that was fenced behind a cut link."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 
 from harness.common.wait import wait_for

@@ -1,7 +1,5 @@
 """Numbered lines of text, as frameworks copy and count them: written, read and compared."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 

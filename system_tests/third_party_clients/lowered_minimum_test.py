@@ -1,7 +1,5 @@
 """An idempotent librdkafka producer writes nothing twice when a minimum is lowered between two requests in flight."""
 
-from __future__ import annotations
-
 import logging
 import re
 from collections import Counter

@@ -1,7 +1,5 @@
 """The purpose of mapping the new codes: without it, third-party clients give records up when a rack is lost."""
 
-from __future__ import annotations
-
 import time
 
 from harness.common.wait import Pending, wait_for

@@ -1,7 +1,5 @@
 """Every client through a rack outage that ends, one that stays, and a mistaken topic; then it reads. Side by side."""
 
-from __future__ import annotations
-
 import time
 
 from harness.common.wait import Pending, pause, wait_for

@@ -1,7 +1,5 @@
 """The outcome of each client as cells for the table, numbers, and violations. Pure: no cluster, no process."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field

@@ -3,8 +3,6 @@ while the in-sync follower that comes next lags: docs/reference/acks.md. At leve
 acknowledged is lost; at level 1 each client loses records.
 """
 
-from __future__ import annotations
-
 from functools import partial
 
 from harness.common.wait import Pending, wait_for

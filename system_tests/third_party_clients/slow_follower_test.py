@@ -1,7 +1,5 @@
 """Streams, Connect and MirrorMaker 2 restore their state from a topic whose high watermark a follower holds back."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import urllib.request

@@ -8,8 +8,6 @@ started again from its checkpoint, as a scheduler does. Each time, the number of
 patient one's target is printed. SIGTERM ends it all.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import signal

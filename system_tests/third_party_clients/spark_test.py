@@ -1,7 +1,5 @@
 """Spark's own Kafka source and sink through a rack outage."""
 
-from __future__ import annotations
-
 import re
 import sys
 

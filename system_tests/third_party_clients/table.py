@@ -5,8 +5,6 @@
 takes the newest matrix.json, defaults.json and mapping.json below a results folder. Exit code 2 if there are none.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import sys

@@ -1,7 +1,5 @@
 """A distribution whose brokers send Rackspan's own error codes to everybody: ours, with one line taken out."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """A cluster that was formatted by this distribution leaves it for stock Kafka (docs/operations/upgrade.md)."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from harness.cluster.readiness import NodeFailed

@@ -1,7 +1,5 @@
 """A rolling upgrade from the previous release at level 3, while producers write as fast as they are acknowledged."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 
 from harness.admin.reassignment import lead

@@ -1,7 +1,5 @@
 """The feature rackspan.version: raised and lowered on a live cluster (docs/operations/upgrade.md)."""
 
-from __future__ import annotations
-
 from harness.admin.topics import MIN_RACKS
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.spec.rackspan_level import FEATURE

@@ -1,7 +1,5 @@
 """A rolling upgrade straight from Apache Kafka 3.9, under load (docs/operations/upgrade.md)."""
 
-from __future__ import annotations
-
 from harness.admin.topics import MIN_RACKS
 from system_tests.lib import expect, outages
 from system_tests.lib.base import RackTest

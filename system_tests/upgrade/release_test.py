@@ -1,7 +1,5 @@
 """Rolling upgrades from the previous release, and rollbacks to it, under load."""
 
-from __future__ import annotations
-
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from system_tests.lib import acks, outages, printed, values

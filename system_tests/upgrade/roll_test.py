@@ -1,7 +1,5 @@
 """kafka-racks.sh roll upgrades a stock cluster under load, through an interruption and a command that does nothing."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

@@ -1,7 +1,5 @@
 """From stock to this distribution and back, node by node, under load (docs/operations/upgrade.md)."""
 
-from __future__ import annotations
-
 from harness.admin.topics import MIN_RACKS, Topics
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.ducktape_support.load_service import Acks

@@ -1,7 +1,5 @@
 """The data of every release opens in this build after a full stop (docs/operations/upgrade-rackspan.md)."""
 
-from __future__ import annotations
-
 from confluent_kafka import Consumer, TopicPartition
 
 from harness.ducktape_support.kafka_service import KafkaRacks

@@ -1,7 +1,5 @@
 """A value in server.properties is enforced, stops its node, or is overridden (docs/reference/configuration.md)."""
 
-from __future__ import annotations
-
 from harness.admin.cluster_defaults import set_default
 from harness.admin.topics import MIN_RACKS
 from harness.common.wait import wait_for

@@ -1,7 +1,5 @@
 """The upgrade from the release without a feature level (docs/operations/upgrade-rackspan.md)."""
 
-from __future__ import annotations
-
 from harness.admin.cluster_defaults import default_of
 from harness.admin.topics import MIN_RACKS
 from harness.common.wait import wait_for

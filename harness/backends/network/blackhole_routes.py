@@ -4,8 +4,6 @@ A routing table of our own leads these addresses to the host's own loopback, whe
 connections stay open and nothing arrives, as with a cut cable. It takes iproute2 and the right to change routes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 

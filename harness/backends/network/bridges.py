@@ -1,7 +1,5 @@
 """The network of a cluster: one host a node, one bridge a rack, and this process' own network as the router."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager, suppress

@@ -8,8 +8,6 @@ go with the last of them. LIVENESS_PIPE is a file descriptor: its end of file en
 it outlive the other end. On SIGHUP it takes over the links file and answers in the file of applied links.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import select

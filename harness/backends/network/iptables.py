@@ -1,7 +1,5 @@
 """The kernel's packet filter, set all at once by whichever of its programs works on this machine."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Changes to the links of a running cluster: delays, losses, cuts, hosts that are slow or off the network."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Protocol

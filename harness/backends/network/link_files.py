@@ -1,7 +1,5 @@
 """Files in a cluster's folder by which the link controller and the delay daemon reach each other."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

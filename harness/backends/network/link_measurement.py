@@ -1,7 +1,5 @@
 """Round-trip times between racks: measured from host to host, and tuned to what is requested."""
 
-from __future__ import annotations
-
 import json
 import statistics
 import sys

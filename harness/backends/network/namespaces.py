@@ -1,7 +1,5 @@
 """Entering and making namespaces of the kernel, for the calling thread and the threads that it starts later."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import sys

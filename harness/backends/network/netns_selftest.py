@@ -5,8 +5,6 @@
 prints as JSON which filter program works and what netem says; its last line of errors says what is missing.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

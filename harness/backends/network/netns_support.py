@@ -1,7 +1,5 @@
 """Support of this machine for networks of namespaces, tried by making one in a process of its own."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

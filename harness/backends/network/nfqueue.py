@@ -3,8 +3,6 @@
 One queue has one delay, so packets leave in the order in which they came; one verdict releases all that are due.
 """
 
-from __future__ import annotations
-
 import ctypes
 import random
 import socket

@@ -1,7 +1,5 @@
 """Counts the bytes that the router of this thread's network forwards from one rack to another."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Sequence

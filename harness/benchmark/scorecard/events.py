@@ -1,7 +1,5 @@
 """Compressible records: JSON events that repeat their field names and differ in their values."""
 
-from __future__ import annotations
-
 import json
 import random
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The cluster on which stalls and needless failovers are measured."""
 
-from __future__ import annotations
-
 from harness.spec.cluster_spec import ClusterSpec, parse
 
 OURS, STOCK = "rackspan", "stock"

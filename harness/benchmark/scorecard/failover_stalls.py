@@ -5,8 +5,6 @@ restart it is killed again. In this order the limits on repeated early fencing d
 meets a new controller and the third a new process. The surviving nodes stay warm.
 """
 
-from __future__ import annotations
-
 import shutil
 import sys
 import time

@@ -1,7 +1,5 @@
 """The scorecard's failover trials, and the false alarms that are the price of short timeouts."""
 
-from __future__ import annotations
-
 import math
 import time
 from dataclasses import asdict, dataclass, field

@@ -1,7 +1,5 @@
 """The scorecard's section on the price of the flush: both distributions with and without one, on equal disks."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The expected length of a scorecard on two idle cores."""
 
-from __future__ import annotations
-
 from itertools import accumulate
 
 from harness.benchmark.campaign import Scorecard, Section

@@ -1,7 +1,5 @@
 """Measures a load with fixed lists of settings, in rounds of one block for each variant."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from contextlib import ExitStack, suppress

@@ -1,7 +1,5 @@
 """The loads of the scorecard. The analysis finds the rows of its table by their names."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, replace
 from itertools import cycle, islice
 from pathlib import Path

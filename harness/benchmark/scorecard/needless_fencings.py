@@ -1,7 +1,5 @@
 """Counts the fencings and leader moves that occur because a node pauses, as for a garbage collection."""
 
-from __future__ import annotations
-
 import signal
 import time
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """The notes that a scorecard writes into its run folder: samples, searches and failures."""
 
-from __future__ import annotations
-
 import math
 import traceback
 from collections.abc import Iterator

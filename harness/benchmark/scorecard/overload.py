@@ -8,8 +8,6 @@ controllers for up to 5 s. Timeouts are Kafka's defaults. The producer does not 
 Needs network namespaces.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -1,7 +1,5 @@
 """The sections with fixed settings. `headline` has the README's figures, and `price` the loads that no search has."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager

@@ -1,7 +1,5 @@
 """The exactly-once job of the load client's command `cycles`, with librdkafka and its older transaction protocol."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from contextlib import closing

@@ -1,7 +1,5 @@
 """The scorecard's rows on two sites with two brokers each: the bytes that cross, and the rate over a narrow link."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from typing import Any
 

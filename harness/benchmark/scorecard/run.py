@@ -1,7 +1,5 @@
 """Runs the sections of the scorecard: each warms up new clusters, searches for settings, and measures in rounds."""
 
-from __future__ import annotations
-
 import math
 import os
 import random

@@ -1,7 +1,5 @@
 """A cluster of the scorecard with its clients, and the measurement of one block."""
 
-from __future__ import annotations
-
 import tempfile
 import time
 from collections.abc import Iterator

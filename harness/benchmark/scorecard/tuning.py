@@ -1,7 +1,5 @@
 """The settings that the scorecard tries. None that a search tries weakens a guarantee. Pure."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Callable
 

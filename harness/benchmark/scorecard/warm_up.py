@@ -1,7 +1,5 @@
 """Applies a load until the brokers are steady under it, and notes whether they were."""
 
-from __future__ import annotations
-
 import math
 import time
 from collections.abc import Sequence

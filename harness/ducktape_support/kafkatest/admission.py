@@ -1,7 +1,5 @@
 """Which of Kafka's tests run at the same time."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """What one of Kafka's tests needs from the machine, read from its arguments and its source before it starts."""
 
-from __future__ import annotations
-
 import ast
 import inspect
 import os

@@ -1,7 +1,5 @@
 """Older versions of Kafka for the nodes, assembled from their published jars and the scripts of the stock build."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """The page of a run of Kafka's tests."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from pathlib import Path

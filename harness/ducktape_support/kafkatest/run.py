@@ -3,8 +3,6 @@
 python -m harness.ducktape_support.kafkatest.run --results FOLDER [OPTION]... SUITE_OR_PATH...
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os

@@ -1,7 +1,5 @@
 """Changes to Kafka's services in the process of one test. Their files stay as they are."""
 
-from __future__ import annotations
-
 import contextlib
 import sys
 from collections.abc import Mapping

@@ -1,7 +1,5 @@
 """Which files are Kafka's tests, and the options of `rackspan test` for them, which travel as ducktape's globals."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass

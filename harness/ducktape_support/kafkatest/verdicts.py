@@ -1,7 +1,5 @@
 """What the repetitions of a failed test say about the build."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 

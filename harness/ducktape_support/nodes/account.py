@@ -1,7 +1,5 @@
 """The ducktape account of an isolated node. It behaves like one over ssh, but needs no server."""
 
-from __future__ import annotations
-
 import io
 import logging
 import os

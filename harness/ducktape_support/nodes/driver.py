@@ -1,7 +1,5 @@
 """Decides whether a test's process moves into the network of its nodes."""
 
-from __future__ import annotations
-
 import inspect
 import sys
 from typing import Any

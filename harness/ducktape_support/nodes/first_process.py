@@ -4,8 +4,6 @@ It runs as a script in new namespaces, with only the standard library. It reads 
 prints its process id, as the driver sees it, when the node is ready.
 """
 
-from __future__ import annotations
-
 import ctypes
 import itertools
 import json

@@ -1,7 +1,5 @@
 """The nodes of the test that runs in this process. Each starts when it is first needed."""
 
-from __future__ import annotations
-
 import atexit
 import fcntl
 import os

@@ -1,7 +1,5 @@
 """The folders of a node that Kafka's tests expect: the build as /opt/kafka-dev, and the programs that they call."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

@@ -1,7 +1,5 @@
 """The network of a test's nodes: one bridge, which leads nowhere else, and the driver's ways onto it."""
 
-from __future__ import annotations
-
 import ipaddress
 import multiprocessing
 import os
@@ -12,7 +10,7 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 from harness.backends.network import namespaces
 from harness.common.process_tree import end_with_parent
@@ -20,7 +18,6 @@ from harness.common.process_tree import end_with_parent
 _SUBNET = ipaddress.ip_network("198.19.0.0/16")  # reserved for benchmarks; the netns backend has 198.18
 DRIVER = str(_SUBNET[-2])
 _BRIDGE = "nodes"
-_T = TypeVar("_T")
 Endpoint = tuple[str, int]
 
 
@@ -61,7 +58,7 @@ class Network:
 
         return self._run(create)
 
-    def _run(self, work: Callable[[], _T]) -> _T:
+    def _run[T](self, work: Callable[[], T]) -> T:
         return self._thread.submit(work).result()
 
     def _create(self) -> tuple[int, tuple[int, int]]:
@@ -75,8 +72,8 @@ class Network:
         resolve, nodes = socket.getaddrinfo, set(self._addresses.values())
         by_name = socket.gethostbyname
 
-        def leading(connect: Callable[[socket.socket, Any], _T]) -> Callable[[socket.socket, Any], _T]:
-            def led(client: socket.socket, to: Any) -> _T:
+        def leading[T](connect: Callable[[socket.socket, Any], T]) -> Callable[[socket.socket, Any], T]:
+            def led(client: socket.socket, to: Any) -> T:
                 if client.family == socket.AF_INET and (address := self._addresses.get(to[0], to[0])) in nodes:
                     to = (address, to[1])
                     if namespaces.network() != self._identity:

@@ -1,7 +1,5 @@
 """One isolated node: its namespaces, and commands in them."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

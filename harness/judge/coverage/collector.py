@@ -1,7 +1,5 @@
 """Runs JaCoCo in the JVMs that the harness starts, and says which lines of some sources they have run."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import tempfile

@@ -1,7 +1,5 @@
 """Runs the load of a benchmark briefly and without timing it, to see which lines it reaches."""
 
-from __future__ import annotations
-
 import tempfile
 from contextlib import ExitStack
 from pathlib import Path

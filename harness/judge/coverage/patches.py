@@ -1,7 +1,5 @@
 """A user's patches with their changed lines, and where these lines have run. Pure data."""
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_right
 from collections import Counter

@@ -1,7 +1,5 @@
 """The coverage of one verdict: it wraps the checks, and chooses the benchmarks."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, nullcontext
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Finds the methods of a test source that an edit can affect, so that a long class need not run whole."""
 
-from __future__ import annotations
-
 import re
 
 # Kafka indents the members of a class by two spaces in Scala, and by four in Java.

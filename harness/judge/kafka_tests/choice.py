@@ -1,7 +1,5 @@
 """Chooses the published test classes that belong to a class or a file."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from harness.judge.kafka_tests.published import PublishedTests

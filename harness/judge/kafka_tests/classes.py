@@ -1,7 +1,5 @@
 """The test classes of jars: which there are, which start clusters, which a tier wants."""
 
-from __future__ import annotations
-
 import tomllib
 import zipfile
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Two outcomes of a class side by side: what differs, and whether that is known."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 

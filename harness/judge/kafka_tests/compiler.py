@@ -1,7 +1,5 @@
 """Compiles Java and Scala test sources, and tells which of them the compilers reject."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -4,8 +4,6 @@ A new test cannot run on the base. If it fails inside a published helper or set-
 method can.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import dropwhile, takewhile

@@ -1,7 +1,5 @@
 """Prepares the comparison of a custom build with its base: the classes to run, and the tests that fit its patches."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path

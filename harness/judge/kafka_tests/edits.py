@@ -1,7 +1,5 @@
 """Applies the test parts of a user's patches to Kafka's published test sources."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace

@@ -1,7 +1,5 @@
 """A jar in front of the distribution's, with a few lines changed that Kafka's tests cannot reach by a setting."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import tempfile

@@ -1,7 +1,5 @@
 """Finds the changes of a class after which its users must be compiled again."""
 
-from __future__ import annotations
-
 from typing import NamedTuple
 
 from kpatch.classfile import ABSTRACT, PRIVATE, STATIC, SYNTHETIC, ClassFile

@@ -1,7 +1,5 @@
 """JUnit's console on a class path: one JVM for some classes, and the outcome of each."""
 
-from __future__ import annotations
-
 import contextlib
 import ctypes
 import os
@@ -18,8 +16,6 @@ from functools import cache
 from pathlib import Path
 
 from junitparser import Error, Failure, JUnitXml, TestCase
-
-from harness.distribution.jdk import runtime_version
 
 PASSED, FAILED, SKIPPED = "passed", "failed", "skipped"
 USED_FOLDER = "rackspan.used"  # a system property: where the JVM makes an entry for each feature that it has used
@@ -86,7 +82,6 @@ class JvmRun:
         command = [
             jdk_tool("java"),
             *_OPTIONS,
-            *_security_manager(),
             *(_BRIEF if len(classes) > 1 else ()),
             *options,
             f"-Djava.io.tmpdir={folder / 'work' / 'tmp'}",
@@ -231,12 +226,6 @@ def _bounded() -> None:
     libc = ctypes.CDLL(None)
     for capability in (_CAP_DAC_OVERRIDE, _CAP_DAC_READ_SEARCH):
         libc.prctl(_PR_CAPBSET_DROP, capability)  # refused to those who have no such power anyway
-
-
-def _security_manager() -> list[str]:
-    """Lets tests install a security manager. Starting at JDK 24, a JVM with this option does not start."""
-    home = Path(shutil.which(jdk_tool("java")) or "").resolve().parent.parent
-    return ["-Djava.security.manager=allow"] if (runtime_version(home) or 0) < 24 else []
 
 
 def jdk_tool(name: str) -> str:

@@ -4,8 +4,6 @@ A folder in front of the published test jars holds the files that the patches ch
 compiled against a member or constant that the patches change.
 """
 
-from __future__ import annotations
-
 import contextlib
 import re
 import zipfile

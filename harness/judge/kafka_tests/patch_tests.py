@@ -1,7 +1,5 @@
 """Compiles and runs the tests that a custom build's patches add or change."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from harness.common.progress import Progress

@@ -1,7 +1,5 @@
 """Kafka's own test classes for the files that the patches change."""
 
-from __future__ import annotations
-
 import re
 
 from harness.common.paths import project_root

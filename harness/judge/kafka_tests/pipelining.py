@@ -4,8 +4,6 @@ All need a topic that requires two racks. Streams also need a distant leader, an
 and no overload. A jar in front of the distribution's drops these conditions and records what a test has used.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from harness.common.paths import project_root

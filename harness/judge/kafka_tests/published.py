@@ -1,7 +1,5 @@
 """Kafka's published tests of all modules: their classes, their sources, and which classes they use."""
 
-from __future__ import annotations
-
 import re
 import zipfile
 from collections.abc import Iterable

@@ -1,7 +1,5 @@
 """Runs Kafka's own tests of the classes that a custom build's patches change."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from itertools import zip_longest
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The state of one test run on a custom build: its scratch folder, log, deadline and result."""
 
-from __future__ import annotations
-
 import contextlib
 import math
 import tempfile

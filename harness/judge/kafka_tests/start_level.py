@@ -4,8 +4,6 @@ Its tests ask the class Feature for the levels of a new cluster, and no setting 
 the distribution's holds that class with one line more; all else is what the distribution has.
 """
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from harness.common.paths import project_root

@@ -1,7 +1,5 @@
 """The comparison as files: Markdown for people, JSON for programs, JUnit XML for the sum of all tests."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Iterable
@@ -141,7 +139,7 @@ class Table(BaseModel):
         lines = [classes, "", self.summary(), *(f"- not run: {name}: {why}" for name, why in self.skipped.items())]
         write_aside(folder / "upstream.md", "\n".join(lines) + "\n")
         write_aside(folder / "upstream.json", json.dumps(self.data(), indent=2) + "\n")
-        junit_report.write(folder, self.suites() | ({} if finished else junit_report.UNFINISHED))
+        junit_report.write(folder, {**self.suites(), **({} if finished else junit_report.UNFINISHED)})
 
     def suites(self) -> dict[str, list[Case]]:
         """A test case a class: it passes if the class does on the patched jars what it does on the official ones."""

@@ -5,8 +5,6 @@ version of the test passes on the base in between. A new test is excused if publ
 place and with the same message.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import tempfile

@@ -1,7 +1,5 @@
 """A variant of the comparison: a distribution's jars with upstream's tests, and their known outcomes."""
 
-from __future__ import annotations
-
 import hashlib
 import json
 from collections.abc import Iterable

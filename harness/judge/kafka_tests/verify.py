@@ -1,7 +1,5 @@
 """The comparison itself: classes in batches, both variants at once, failure looked at class by class."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Generator, Iterator, Mapping, Sequence
 from concurrent.futures import as_completed

@@ -1,7 +1,5 @@
 """aiokafka behind the options of python_client."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

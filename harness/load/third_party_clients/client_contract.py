@@ -1,7 +1,5 @@
 """Steps that the Python client programs have in common: the first line, and when to give up."""
 
-from __future__ import annotations
-
 import time
 from importlib.metadata import version
 from typing import Any

@@ -1,7 +1,5 @@
 """confluent-kafka behind the options of python_client."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Callable
 from typing import Any

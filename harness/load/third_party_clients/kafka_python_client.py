@@ -1,7 +1,5 @@
 """kafka-python behind the options of python_client."""
 
-from __future__ import annotations
-
 import threading
 from contextlib import suppress
 from typing import Any

@@ -6,8 +6,6 @@ kcat reports deliveries without naming the record. With one request in flight it
 a process is that of its n-th record.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

@@ -1,7 +1,5 @@
 """The options that the contract of README.md gives to every client, for programs in Python."""
 
-from __future__ import annotations
-
 import argparse
 
 

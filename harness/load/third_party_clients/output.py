@@ -1,7 +1,5 @@
 """Lines that a client program prints, and the stop line on standard input."""
 
-from __future__ import annotations
-
 import json
 import sys
 import threading

@@ -7,8 +7,6 @@ Beside the common options it takes some that only tests of Python clients use: -
 --idempotence off (kafka-python), --setting KEY=VALUE (any producer setting of kafka-python or confluent-kafka).
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from harness.load.third_party_clients.options import common

@@ -1,7 +1,5 @@
 """The third-party clients, and the reasons why this machine cannot run one."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 from collections.abc import Mapping
@@ -12,7 +10,6 @@ from typing import Literal
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 from harness.distribution.locate import Distribution, find
-from harness.load.third_party_clients.toolchains import NODE
 
 Language = Literal["Java", "Python", "Node", "Go", "C"]
 
@@ -55,7 +52,7 @@ class Client:
             return "" if shutil.which("kcat") else "kcat is not on PATH"
         if not self._program.is_file():
             return f"{_here(self._program)} was not built"
-        return "" if self.language == "Go" or self._node else NODE.missing
+        return "" if self.language == "Go" or shutil.which("node") else "node is not on PATH"
 
     @property
     def distribution(self) -> Distribution:
@@ -79,7 +76,7 @@ class Client:
         if self.language == "C":
             return [sys.executable, "-m", "harness.load.third_party_clients.kcat_client", "VERB"]
         if self.language == "Node":
-            return [str(self._node or "node"), str(self._program), "VERB", "--client", self.library]
+            return ["node", str(self._program), "VERB", "--client", self.library]
         return [str(self._program), "VERB", "--client", self.library]
 
     @property
@@ -87,11 +84,6 @@ class Client:
         if self.language == "Node":
             return NODE_PROGRAM
         return _OLDER_GO_PROGRAM if self.older_of else GO_PROGRAM
-
-    @property
-    def _node(self) -> Path | str | None:
-        """KafkaJS also runs on the Node of Debian 12."""
-        return NODE.installed() or (shutil.which("node") if self.key == "kafkajs" else None)
 
 
 BUILT = project_root() / "build" / "clients"

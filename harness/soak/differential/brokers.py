@@ -1,7 +1,5 @@
 """Logs and heap of brokers on this machine. Files are read directly, because a draw can have 3,000 replicas."""
 
-from __future__ import annotations
-
 import json
 import re
 import time
@@ -9,6 +7,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 from functools import cache
 from pathlib import Path
+from typing import Any
 
 import pyarrow as pa
 
@@ -65,7 +64,7 @@ def file_replicas(cluster: KafkaCluster, run: RunFolder, topic: str, partitions:
         for node in brokers:
             files = _segments(node, topic, partition)
             place = {"topic": topic, "partition": partition, "node": node.name, "broker": node.node.id}
-            rows = [row | place for row in parse(b"".join(file.read_bytes() for file in files))]
+            rows: list[dict[str, Any]] = [row | place for row in parse(b"".join(file.read_bytes() for file in files))]
             tables.append(pa.Table.from_pylist(rows, arrow_schema("replicas")))
             end = rows[-1]["offset"] + 1 if rows else 0 if files else -1
             run.event("note", "replica", "point", place | {"end_offset": end})

@@ -1,7 +1,5 @@
 """A campaign: a control of the baseline against itself, and then draw after draw on the candidate and the baseline."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import ExitStack, closing, suppress
 from pathlib import Path

@@ -1,15 +1,10 @@
 """The workload and the operations of each draw, which follow from the seed and the draw's number. Pure."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cache
 from itertools import cycle, islice, product
-from typing import TypeVar
-
-T = TypeVar("T")
 
 BLOCK = 30  # draws that together cover every value below
 CLIENTS = ("java", "java tuned", "librdkafka", "librdkafka tuned")
@@ -142,7 +137,7 @@ def _with_weak_acks(rng: random.Random, draws: list[Draw]) -> list[Draw]:
 def _deal(rng: random.Random, seed: int, first: int) -> list[Draw]:
     """Values are dealt like cards, so that none is missed. Every client meets every short operation."""
 
-    def deck(values: Sequence[T]) -> list[T]:
+    def deck[T](values: Sequence[T]) -> list[T]:
         return rng.sample(list(islice(cycle(values), BLOCK)), BLOCK)
 
     pairs = deck([*product(("", *_SHORT), CLIENTS), *product([RESTART], rng.sample(CLIENTS, 2))])

@@ -3,8 +3,6 @@
 `PUBLISHED` equals the table "Timing limits" in docs/reference/guarantees.md.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

@@ -3,8 +3,6 @@
 Counts have fixed margins. Those of timed figures follow from a control, in which the baseline plays against itself.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 

@@ -1,7 +1,5 @@
 """The figures of one side of a draw, from its run folder and the checker's verdict."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import pairwise

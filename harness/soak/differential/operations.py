@@ -1,7 +1,5 @@
 """The operations of a draw, and the links that it runs on."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import closing
 

@@ -1,7 +1,5 @@
 """One draw on one cluster, recorded in a run folder."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from contextlib import ExitStack

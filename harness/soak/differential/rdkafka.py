@@ -1,7 +1,5 @@
 """A librdkafka producer and consumer that run in threads and keep rows for the run folder."""
 
-from __future__ import annotations
-
 import threading
 import time
 from abc import ABC, abstractmethod

@@ -1,7 +1,5 @@
 """The verdict on each draw, and the files of a campaign."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field

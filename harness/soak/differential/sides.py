@@ -1,7 +1,5 @@
 """The two clusters of a campaign. Each is driven by its own process, so that their clients do not delay each other."""
 
-from __future__ import annotations
-
 import multiprocessing
 import signal
 import tempfile

@@ -1,7 +1,5 @@
 """The tables of margins and ratios in a campaign's report. Pure."""
 
-from __future__ import annotations
-
 import statistics
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass

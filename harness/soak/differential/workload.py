@@ -4,8 +4,6 @@ Beside the main producer, a small one writes to the first partition, and another
 They show what the main load does to other users of the cluster.
 """
 
-from __future__ import annotations
-
 from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Duties of every backend, on real processes: commands, files, signals, cuts, and a clean end."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import subprocess

@@ -1,7 +1,5 @@
 """Cuts as routes: which host must not send where. test_backends.py tests the effect of the routes."""
 
-from __future__ import annotations
-
 import subprocess
 
 import pytest

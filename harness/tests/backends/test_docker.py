@@ -1,7 +1,5 @@
 """Backend docker on an engine that the tests start: images, networks, an outage, and errors."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

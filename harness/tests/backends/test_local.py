@@ -1,7 +1,5 @@
 """Backend local, on real processes: identity, signals, leftovers, files."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 from signal import SIGCONT, SIGKILL, SIGSTOP

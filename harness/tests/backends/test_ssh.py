@@ -1,7 +1,5 @@
 """The backend ssh on machines that the tests start: the commands of docs/operations/machines.md, and errors."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

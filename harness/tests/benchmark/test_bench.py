@@ -1,7 +1,5 @@
 """The benchmark as a user runs it: a small workload on a real cluster, through to the report."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The wait until this machine does little."""
 
-from __future__ import annotations
-
 import pytest
 
 from harness.benchmark import calm

@@ -1,7 +1,5 @@
 """Campaign files: the workloads that they run, the changes of a part, and invalid files."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

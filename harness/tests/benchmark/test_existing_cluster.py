@@ -1,7 +1,5 @@
 """The benchmark on a cluster of stock Kafka that it did not start."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import signal

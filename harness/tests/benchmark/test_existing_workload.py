@@ -1,7 +1,5 @@
 """Input for a benchmark on an existing cluster: what needs a cluster of its own is rejected before connecting."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Modes on published Kafka versions, and the client library that all modes share."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Transactions, consumer settings, TLS and JVM options of single modes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Workload files of the OpenMessaging Benchmark as input of `rackspan bench`."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """`bench --distribution`: another build runs wherever Rackspan would, or the option is rejected."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import contextmanager

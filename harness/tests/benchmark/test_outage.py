@@ -1,7 +1,5 @@
 """Plans of the outage scenario: the placement of replicas, and the use of processors."""
 
-from __future__ import annotations
-
 import os
 import time
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """A user's own workload before it runs: its control, records, forecast and the settings that the harness adds."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

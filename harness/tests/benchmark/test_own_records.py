@@ -1,7 +1,5 @@
 """A user's own records, plugins and placement, on an existing cluster that compacts topics by default."""
 
-from __future__ import annotations
-
 import subprocess
 import zlib
 from collections import Counter

@@ -1,7 +1,5 @@
 """The plan of a benchmark: written before anything starts, and balanced."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from itertools import chain, islice, pairwise

@@ -1,7 +1,5 @@
 """Which benchmarks are profiled, and what a real profile says about flushes."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

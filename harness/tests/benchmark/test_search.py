@@ -1,7 +1,5 @@
 """The search for the best settings: its order, its input, and a benchmark that uses it."""
 
-from __future__ import annotations
-
 import json
 import math
 from pathlib import Path

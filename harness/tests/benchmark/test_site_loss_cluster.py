@@ -1,7 +1,5 @@
 """The loss of a site on real clusters, from the command to the page and the checker."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Workloads with several topics and consumer groups, their scale, and the dry run."""
 
-from __future__ import annotations
-
 import json
 import os
 from itertools import product

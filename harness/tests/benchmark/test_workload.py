@@ -1,7 +1,5 @@
 """Workload files: invalid ones, the placement of replicas, and the order of modes."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,12 +1,11 @@
 """The bootstrap script names what is missing; it never half-installs."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -45,29 +44,32 @@ def _run(path: Path) -> subprocess.CompletedProcess[str]:
 def test_a_complete_environment_needs_no_other_python_until_the_lock_changes(bare: Path, tmp_path: Path) -> None:
     python = tmp_path / ".venv" / "bin" / "python"
     python.parent.mkdir(parents=True)
-    python.write_text("#!/bin/bash\necho 3.11\n")
+    python.write_text("#!/bin/bash\necho 3.15\n")
     python.chmod(0o755)
     digest = hashlib.sha256((project_root() / "requirements.lock").read_bytes()).hexdigest()
     for stamp, code in ((digest, Exit.OK), ("0" * 64, Exit.ENVIRONMENT)):
-        (tmp_path / ".venv" / "stamp").write_text(f"3.11 {stamp}  -")
+        (tmp_path / ".venv" / "stamp").write_text(f"3.15 {stamp}  -")
         assert _run(bare).returncode == code
 
 
 def test_what_is_missing_is_named_exactly(bare: Path) -> None:
+    (bare / "python3").symlink_to(sys.executable)
     done = _run(bare)
     assert done.returncode == Exit.ENVIRONMENT
     first, second = done.stderr.splitlines()
-    assert first.startswith("missing on this machine: python3 python3-venv python3-dev gcc ")
-    named = first.split()[4:]
-    assert named[4:] == [p for need in BUILD for p in need.packages if p in named]  # what a build needs, by one message
+    assert first.startswith("missing on this machine: gcc ")
+    named = [package for package in first.split()[5:] if package != "libzmq3-dev"]
+    assert named == [p for need in BUILD for p in need.packages if p in named]  # what a build needs, by one message
     assert "gradle" in named and "git" in named
-    assert second.startswith("install them (Debian, Ubuntu: sudo apt-get install python3 ")
+    assert second.startswith("install them (Debian, Ubuntu: sudo apt-get install gcc ")
 
 
-def test_an_old_python_does_not_count(bare: Path) -> None:
-    (bare / "python3").write_text("#!/bin/bash\nexit 1\n")
+def test_a_missing_or_old_python_is_named(bare: Path) -> None:
+    assert "needs Python 3.15 or later, and PATH has no python3." in _run(bare).stderr
+    (bare / "python3").write_text('#!/bin/bash\n[ "$1" = --version ] && echo Python 3.11.2\n')
     (bare / "python3").chmod(0o755)
-    assert "missing on this machine: python3 " in _run(bare).stderr
+    done = _run(bare)
+    assert (done.returncode, "and PATH has Python 3.11.2." in done.stderr) == (Exit.ENVIRONMENT, True)
 
 
 def test_paths_are_those_of_the_callers_folder(tmp_path: Path) -> None:

@@ -1,7 +1,5 @@
 """The command without a cluster: output, errors and exit codes."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The help of the command: verbs, arguments and options of the command tree."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import sys

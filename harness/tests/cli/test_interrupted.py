@@ -1,7 +1,5 @@
 """Commands that are interrupted or killed: nothing stays, or the next command ends what stayed."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

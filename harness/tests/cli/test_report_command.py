@@ -1,7 +1,5 @@
 """`rackspan report --gate`: gates pass through to the analysis; its outcomes and errors come back."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """System packages: installed when root may, else named; optional ones are skipped with a remark."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Sequence
 from pathlib import Path
@@ -156,7 +154,7 @@ def test_what_needs_no_packages_installs_none(bare: list[str], arguments: list[s
 def test_what_builds_installs_what_a_build_needs(bare: list[str], arguments: list[str]) -> None:
     ran = CliRunner().invoke(app, arguments)
     assert isinstance(ran.exception, RackspanError) and ran.exception.what == "not here"
-    assert bare == ["openjdk-17-jdk-headless", "gradle", "git"]
+    assert bare == ["openjdk-25-jdk-headless", "gradle", "git"]
 
 
 def test_the_check_of_a_port_installs_what_a_build_needs(bare, tmp_path, monkeypatch):
@@ -165,14 +163,14 @@ def test_the_check_of_a_port_installs_what_a_build_needs(bare, tmp_path, monkeyp
     monkeypatch.setattr("harness.cli.verify_base.project_root", lambda: tmp_path)
     assert "known: 9.9.9" in str(CliRunner().invoke(app, ["verify-base", "1.2.3"]).exception)
     assert "not here" in str(CliRunner().invoke(app, ["verify-base"]).exception)
-    assert bare == ["openjdk-17-jdk-headless", "gradle", "git"]
+    assert bare == ["openjdk-25-jdk-headless", "gradle", "git"]
 
 
 @pytest.mark.parametrize("arguments", [["up"], ["bench", "quiet"], ["soak"]], ids=" ".join)
 def test_what_starts_brokers_installs_java(bare: list[str], arguments: list[str]) -> None:
     ran = CliRunner().invoke(app, arguments)
     assert isinstance(ran.exception, RackspanError) and ran.exception.what == "not here"
-    assert bare == ["openjdk-17-jdk-headless"]
+    assert bare == ["openjdk-25-jdk-headless"]
 
 
 def test_an_ordinary_user_of_the_tests_reads_of_iptables(monkeypatch: pytest.MonkeyPatch, home: Path) -> None:
@@ -187,7 +185,7 @@ def test_an_ordinary_user_of_the_tests_reads_of_iptables(monkeypatch: pytest.Mon
     error = CliRunner().invoke(app, ["test", "--stage", "harness"]).exception
     assert isinstance(error, RackspanError)
     install = "Debian, Ubuntu: sudo apt-get install"
-    assert error.do.startswith(f"install them ({install} openjdk-17-jdk-headless gradle git iptables), or")
+    assert error.do.startswith(f"install them ({install} openjdk-25-jdk-headless gradle git iptables), or")
     monkeypatch.setattr(system_packages, "_missing", lambda needs: [need for need in needs if need.without])
     ran = CliRunner().invoke(app, ["test", "--stage", "harness"])
     assert isinstance(ran.exception, RackspanError) and ran.exception.what == "the build was begun"

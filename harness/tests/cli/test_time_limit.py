@@ -1,7 +1,5 @@
 """The time limit of a test: it fails, tears down, and the next one runs."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import tomllib

@@ -1,7 +1,5 @@
 """`rackspan up --set`: unknown names are refused, and settings with a default of the cluster become one."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Other versions of Gradle and Java, paths with spaces, an ASCII locale, no root, and an installed copy."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

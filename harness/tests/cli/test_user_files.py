@@ -1,7 +1,5 @@
 """No command deletes or overwrites a file that Rackspan did not write."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

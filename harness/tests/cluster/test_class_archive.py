@@ -1,7 +1,5 @@
 """The class archive: leftovers of an interrupted build of it, and a cluster without it."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

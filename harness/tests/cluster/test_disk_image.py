@@ -1,7 +1,5 @@
 """Disk images lose unflushed data, block writers, and never pass a request on to another file system."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """The emulated device: its timing, its write cache, and a file system on top of it."""
 
-from __future__ import annotations
-
 import os
 import time
 from collections.abc import Iterator

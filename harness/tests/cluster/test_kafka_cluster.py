@@ -1,7 +1,5 @@
 """A real cluster: nodes and racks go down and come up again, as processes and the protocol report it."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Iterator, Mapping

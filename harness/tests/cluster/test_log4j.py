@@ -1,7 +1,5 @@
 """The configuration of extra logging, as data; the test of the benchmark reads the lines of a broker."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import yaml

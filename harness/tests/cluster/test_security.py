@@ -1,7 +1,5 @@
 """Certificate and users of a secure listener: file permissions, and no password on a command line."""
 
-from __future__ import annotations
-
 import ssl
 import stat
 from datetime import UTC, datetime

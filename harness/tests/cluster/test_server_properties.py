@@ -1,7 +1,5 @@
 """server.properties: settings of the plan, settings of the spec, and text that Java reads back unchanged."""
 
-from __future__ import annotations
-
 import re
 
 from hypothesis import given

@@ -1,7 +1,5 @@
 """Status and cluster view, from answers as Kafka gives them."""
 
-from __future__ import annotations
-
 from harness.backends.host import Process, ProcessState
 from harness.cli.watch import racks
 from harness.cluster.cluster_view import Partition, View, Voter, parse

@@ -1,7 +1,5 @@
 """Targets that name a role, and the error where no node has it."""
 
-from __future__ import annotations
-
 import pytest
 
 from harness.cluster.cluster_view import Partition, View, Voter

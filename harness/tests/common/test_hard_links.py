@@ -1,7 +1,5 @@
 """Hard links, and copies where there can be none."""
 
-from __future__ import annotations
-
 import errno
 import os
 import tempfile

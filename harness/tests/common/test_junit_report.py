@@ -1,7 +1,5 @@
 """The JUnit XML of a run: one path, never an earlier run's result, and valid whatever a test printed."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Locks and address blocks."""
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess

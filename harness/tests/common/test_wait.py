@@ -1,7 +1,5 @@
 """Waits: the value that they return, the exceptions that they ignore, and the text of a timeout."""
 
-from __future__ import annotations
-
 import pickle
 
 import pytest

@@ -1,7 +1,5 @@
 """Alert and recording rules of the distribution, tested by promtool."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The distributions hold what the official archive holds, and no more than is said here."""
 
-from __future__ import annotations
-
 import re
 import tomllib
 

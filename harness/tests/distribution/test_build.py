@@ -1,7 +1,5 @@
 """Builds through Gradle: the output, and the errors."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys

@@ -1,7 +1,5 @@
 """The Helm chart, as far as `helm template` shows it. The Kubernetes stage installs Helm and runs these tests."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The Helm chart's hook, and its listener for clients outside Kubernetes. The Kubernetes stage runs both."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Real nodes with the settings of the chart's pods, without Kubernetes."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

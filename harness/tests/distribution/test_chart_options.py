@@ -1,7 +1,5 @@
 """The values that fit the Helm chart to a Kubernetes cluster or to another chart."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 from typing import Any

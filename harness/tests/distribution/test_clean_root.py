@@ -1,7 +1,5 @@
 """The Debian package, installed with what it depends on in a Debian that has nothing else, used and purged."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

@@ -1,7 +1,5 @@
 """The image as its users start it, on an engine of the tests: a node for a first try, and one set by variables."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """The processes of a container: probes leave none behind, and the first process reaps orphans and passes signals."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

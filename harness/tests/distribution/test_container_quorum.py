@@ -1,7 +1,5 @@
 """The image's entry point forms a dynamic quorum, and a controller with a new disk never creates a second one."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

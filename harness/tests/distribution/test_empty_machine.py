@@ -1,7 +1,5 @@
 """The empty machine: where its Debian comes from, what its absence says, and what an ordinary user is named."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path

@@ -2,8 +2,6 @@
 containers.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import socket

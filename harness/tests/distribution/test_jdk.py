@@ -1,7 +1,5 @@
 """The JDK: which one is taken, and that programs find it."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
 
@@ -26,14 +24,13 @@ def bare(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_java_home_comes_before_path_and_path_before_debians(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert find_jdk(tmp_path) is None
-    last = jdk(tmp_path / "java-21-openjdk-amd64", "21.0.2")
-    assert find_jdk(tmp_path) == last
-    debian = jdk(tmp_path / "java-17-openjdk-amd64", "17.0.15")
+    jdk(tmp_path / "java-17-openjdk-amd64", "17.0.15")
+    debian = jdk(tmp_path / "java-25-openjdk-amd64", "25.0.1")
     assert find_jdk(tmp_path) == debian
     on_path = jdk(tmp_path / "other", "25.0.3")
     monkeypatch.setenv("PATH", str(on_path / "bin"))
     assert find_jdk(tmp_path) == on_path
-    given = jdk(tmp_path / "given", "18")
+    given = jdk(tmp_path / "given", "25")
     monkeypatch.setenv("JAVA_HOME", str(given))
     assert find_jdk(tmp_path) == given
 
@@ -41,7 +38,7 @@ def test_java_home_comes_before_path_and_path_before_debians(tmp_path: Path, mon
 def test_what_cannot_compile_kafka_is_passed_over(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     old = jdk(tmp_path / "old", "1.8.0_402")
     new = jdk(tmp_path / "new", "26")
-    (jdk(tmp_path / "java-17-openjdk-amd64", "17.0.15") / "bin" / "javac").unlink()  # a JRE
+    (jdk(tmp_path / "java-25-openjdk-amd64", "25.0.1") / "bin" / "javac").unlink()  # a JRE
     for home in (old, new, tmp_path / "nowhere"):
         monkeypatch.setenv("JAVA_HOME", str(home))
         assert find_jdk(tmp_path) is None
@@ -49,7 +46,7 @@ def test_what_cannot_compile_kafka_is_passed_over(tmp_path: Path, monkeypatch: p
 
 
 def test_programs_find_the_jdk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    home = jdk(tmp_path / "given", "17.0.1")
+    home = jdk(tmp_path / "given", "25.0.1")
     monkeypatch.setenv("JAVA_HOME", str(home))
     for _ in range(2):
         assert use_jdk()

@@ -2,8 +2,6 @@
 takes. They are generated from the chart, and system_tests/labs runs them on Kubernetes.
 """
 
-from __future__ import annotations
-
 import copy
 import os
 import re

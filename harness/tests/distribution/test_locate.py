@@ -1,7 +1,5 @@
 """Finding a distribution by its name."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

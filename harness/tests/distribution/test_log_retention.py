@@ -1,7 +1,5 @@
 """The shipped Log4j configurations delete old log files, and no other files."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The image's readiness.sh and the documented check, on files that name real processes."""
 
-from __future__ import annotations
-
 import os
 import socket
 import subprocess

@@ -1,7 +1,5 @@
 """Nodes with small heaps reject requests that would expand to gigabytes, and keep serving."""
 
-from __future__ import annotations
-
 import socket
 import struct
 

@@ -3,8 +3,6 @@
 Each scenario changes the series of one healthy cluster. Its neighbours must neither hide the change nor share in it.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

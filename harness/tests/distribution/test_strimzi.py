@@ -1,7 +1,5 @@
 """The files of config/strimzi, on a mock of Strimzi's image. Neither the operator nor a container engine runs here."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

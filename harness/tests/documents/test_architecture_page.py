@@ -1,7 +1,5 @@
 """The page of the architecture lists the layers that import-linter checks."""
 
-from __future__ import annotations
-
 import tomllib
 
 from harness.common.paths import project_root

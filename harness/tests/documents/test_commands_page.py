@@ -1,7 +1,5 @@
 """The page of commands lists every verb of the command, and no other."""
 
-from __future__ import annotations
-
 import re
 
 import typer.main

@@ -1,7 +1,5 @@
 """Every command that a document shows is run, in the order of the document."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex

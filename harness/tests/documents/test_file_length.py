@@ -1,7 +1,5 @@
 """No file of code is longer than can be read at once."""
 
-from __future__ import annotations
-
 from harness.common.paths import project_root
 from harness.tests.support.tracked_files import tracked
 

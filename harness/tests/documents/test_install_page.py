@@ -1,7 +1,5 @@
 """The install page names the files of this build, and its first cluster enforces two racks."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

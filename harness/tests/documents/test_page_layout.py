@@ -1,7 +1,5 @@
 """Hand-written pages wrap their prose, the index leads to each of them, and the README quotes current figures."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The settings, metrics, protocol numbers and tool fields on the reference pages match the broker's sources."""
 
-from __future__ import annotations
-
 import re
 
 import yaml

@@ -1,7 +1,5 @@
 """No dead link: each target of a page exists, its heading too, and so does each file of the project that is named."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The cluster of the page on two sites keeps its groups and transactions running while a broker is down."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """ducktape retries a test after a set-up failure; every other failure is final."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from harness.common.errors import Exit

@@ -1,7 +1,5 @@
 """The test cluster, its accounts, and a session's summary; nothing of Kafka runs here."""
 
-from __future__ import annotations
-
 import json
 import logging
 import os

@@ -1,7 +1,5 @@
 """Error lines that every test may find in a node's log."""
 
-from __future__ import annotations
-
 import pytest
 
 from harness.ducktape_support.end_checks import ALLOWED

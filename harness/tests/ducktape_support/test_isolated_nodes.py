@@ -1,7 +1,5 @@
 """The nodes of a service that is not Rackspan's are machines of their own, in the layout of Kafka's tests."""
 
-from __future__ import annotations
-
 import os
 import signal
 import socket

@@ -1,7 +1,5 @@
 """Kafka's own tests: what is skipped, what runs in parallel, what a failure means, and the options."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 from types import SimpleNamespace

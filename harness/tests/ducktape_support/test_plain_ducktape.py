@@ -1,7 +1,5 @@
 """The `ducktape` command itself, with a cluster file in the form that Kafka's ducker-ak writes."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil

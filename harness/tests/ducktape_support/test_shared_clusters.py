@@ -1,7 +1,5 @@
 """Clusters that tests of a session share: given back as they were, ended when they are not, gone with the session."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

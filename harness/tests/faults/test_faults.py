@@ -1,7 +1,5 @@
 """Faults on a real cluster that all tests here share: each takes effect, and is healed."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator

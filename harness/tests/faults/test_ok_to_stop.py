@@ -1,7 +1,5 @@
 """Rolling restarts that ask first, on a cluster whose distribution has kafka-racks.sh."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

@@ -1,7 +1,5 @@
 """Power cuts: the files that are left, and the recovery of a real broker from them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Specs and workloads as people write them: the same result as the clean form, or an error with its line."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path

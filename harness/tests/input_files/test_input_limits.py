@@ -1,7 +1,5 @@
 """Every file that a user names is refused beyond its limits, with the limit in the message."""
 
-from __future__ import annotations
-
 import gzip
 from collections.abc import Callable
 from pathlib import Path

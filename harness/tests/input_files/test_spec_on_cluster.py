@@ -1,7 +1,5 @@
 """A spec means the same in the library as in `rackspan up`, and rack names need not look like host names."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

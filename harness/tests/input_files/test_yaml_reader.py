@@ -1,7 +1,5 @@
 """The YAML reader: nothing that was written is lost, errors have a line, and limits hold."""
 
-from __future__ import annotations
-
 import codecs
 import json
 import tracemalloc

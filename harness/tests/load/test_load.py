@@ -1,7 +1,5 @@
 """The load client against a real stock broker: schedule, results, crash safety, read-back."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Producers of one run: each has a name of its own."""
 
-from __future__ import annotations
-
 from contextlib import ExitStack, nullcontext
 from pathlib import Path
 from types import SimpleNamespace

@@ -1,7 +1,5 @@
 """The load client's transactions against a real stock broker: their ends, and what is read of them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

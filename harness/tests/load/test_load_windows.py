@@ -1,7 +1,5 @@
 """The load client against a real stock broker: its own consumer, and counts of windows instead of records."""
 
-from __future__ import annotations
-
 import os
 import signal
 import time

@@ -1,7 +1,5 @@
 """Acknowledged records read back by Spark, straight from a real cluster."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """The resident load client: many runs at once in one process, each as if it had a process of its own."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """Replicas that acks=min.insync.replicas waited for, from made-up debug lines; test_bench.py reads those of leaders."""
 
-from __future__ import annotations
-
 import pytest
 
 from harness.recording.awaited_sets import Step, as_data, awaited, parse

@@ -1,7 +1,5 @@
 """Electable sets in the bytes of metadata records."""
 
-from __future__ import annotations
-
 import struct
 from uuid import UUID
 

@@ -1,7 +1,5 @@
 """The consumer that follows a topic while faults come and go."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Profiles of a JVM with known costs, and the rules that turn samples, waits and request logs into rows."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import time

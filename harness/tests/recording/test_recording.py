@@ -1,7 +1,5 @@
 """The pure parts of the services: metrics, log lines, record values."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

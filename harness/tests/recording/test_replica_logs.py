@@ -1,7 +1,5 @@
 """Replicas are read from the disks of real brokers, each as it is."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pyarrow.parquet as pq

@@ -1,7 +1,5 @@
 """The run folder follows schema.json, also when a run is interrupted."""
 
-from __future__ import annotations
-
 import json
 import re
 import resource

@@ -1,7 +1,5 @@
 """The comparison of replicas finds every difference that retention or compaction does not explain."""
 
-from __future__ import annotations
-
 import struct
 from pathlib import Path
 from types import SimpleNamespace

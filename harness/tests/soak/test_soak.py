@@ -1,7 +1,5 @@
 """The pure parts of a soak: schedules from seeds, the metadata timeline, the tables."""
 
-from __future__ import annotations
-
 import json
 from collections import Counter
 from collections.abc import Sequence

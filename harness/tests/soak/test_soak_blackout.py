@@ -1,7 +1,5 @@
 """The power cut of all racks: its schedule, and the check of each rack's disks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

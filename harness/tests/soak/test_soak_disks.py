@@ -1,7 +1,5 @@
 """The choice of disk faults and saturated cycles, and the last comparison of replicas."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """A soak in parts: each has the same options, build and checker, and each cycle counts once."""
 
-from __future__ import annotations
-
 import gzip
 import re
 import shutil

@@ -1,7 +1,5 @@
 """The outages of a soak: they stay within the durability promise, and a partition that needs an operator fails it."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from types import SimpleNamespace

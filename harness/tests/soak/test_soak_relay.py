@@ -1,7 +1,5 @@
 """A soak with the relay on: its options, its faults, its counters and its report."""
 
-from __future__ import annotations
-
 from collections import Counter
 from pathlib import Path
 from types import SimpleNamespace

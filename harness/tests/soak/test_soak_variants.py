@@ -1,7 +1,5 @@
 """The variants of the load, and the faults that take records or tombstones from one rack."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from types import SimpleNamespace
 from typing import cast

@@ -1,7 +1,5 @@
 """Inventories of machines: valid and invalid ones, and the assignment of nodes to machines."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any

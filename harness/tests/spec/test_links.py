@@ -1,7 +1,5 @@
 """Links between racks as values: units, pairs, invalid links, and the packet filter that follows from them."""
 
-from __future__ import annotations
-
 from itertools import permutations
 
 import pytest

@@ -1,7 +1,5 @@
 """Specs: valid ones, and the errors of invalid ones."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Plans of any spec: unique ids, names and addresses, and nodes in the racks of the spec."""
 
-from __future__ import annotations
-
 import ipaddress
 
 import pytest

@@ -5,8 +5,6 @@
 brings hosts up, starts a process on each, prints their pids and measured delays as JSON, and kills itself.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,7 +1,5 @@
 """The objects that the Helm chart renders, and the environment of their pods."""
 
-from __future__ import annotations
-
 import json
 import re
 import socket

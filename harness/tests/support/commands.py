@@ -1,7 +1,5 @@
 """Runs the `rackspan` command as a user does: as a process of its own."""
 
-from __future__ import annotations
-
 import multiprocessing
 import os
 import re

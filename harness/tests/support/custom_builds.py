@@ -1,7 +1,5 @@
 """Custom builds that need no compiler: copies of a built distribution under another name."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import tempfile

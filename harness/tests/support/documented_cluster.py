@@ -1,7 +1,5 @@
 """Starts a cluster from the properties files of a page, with the commands of the install page."""
 
-from __future__ import annotations
-
 import os
 import re
 import socket

@@ -2,8 +2,6 @@
 settings here: that needs no engine.
 """
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Ways for a test to fail on its first attempt only, shared by the retry tests of pytest and of ducktape."""
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Callable
 from pathlib import Path

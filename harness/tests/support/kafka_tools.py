@@ -1,7 +1,5 @@
 """Kafka's own tools as tests run them: quickly started."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Mapping

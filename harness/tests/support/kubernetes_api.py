@@ -1,7 +1,5 @@
 """A Kubernetes API on the loopback address that only serves given objects, for the `lookup` of Helm."""
 
-from __future__ import annotations
-
 import json
 import threading
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Small tests that treat their nodes as Kafka's own do, as the files of a package `kafkatest`."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 _HEAD = """\

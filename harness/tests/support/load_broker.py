@@ -1,7 +1,5 @@
 """One stock broker on a loopback address of its own, for the tests of the load client."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess

@@ -1,7 +1,5 @@
 """Load clients of the tests, each run in a folder of its own, on the stock client library."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 

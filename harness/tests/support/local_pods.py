@@ -1,7 +1,5 @@
 """Runs the chart's pods as processes of this machine, with local paths and ports and a quorum of one controller."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

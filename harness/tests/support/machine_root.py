@@ -3,17 +3,17 @@
 Processes, mounts and shared memory are the machine's own and end with the command; the network is this machine's.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import shutil
 import subprocess
+import sys
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
 from harness.common.errors import RackspanError, environment_error
+from harness.distribution import jdk
 from harness.distribution.packages import RELEASE, mirror
 from harness.tests.support.commands import in_background
 
@@ -107,6 +107,14 @@ class MachineRoot:
         """Another machine with the same files."""
         subprocess.run(["cp", "-a", "--reflink=auto", str(self.folder), str(other)], check=True)
         return MachineRoot(other)
+
+    def add_languages(self) -> None:
+        """Copies the Python and the JDK of this machine, which Debian 12 has no packages for."""
+        java = jdk.find_jdk()
+        assert java is not None
+        shutil.copytree(sys.base_prefix, self.folder / "opt/python", symlinks=True)
+        shutil.copytree(java, self.folder / "usr/lib/jvm/jdk-25-local", ignore_dangling_symlinks=True)
+        (self.folder / "usr/local/bin/python3").symlink_to("/opt/python/bin/python3")
 
     def add_user(self, name: str, log: Path) -> None:
         """Adds an ordinary user who reaches registries as root does."""

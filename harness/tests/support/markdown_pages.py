@@ -1,7 +1,5 @@
 """Reads the tables, code blocks and prose of Markdown pages."""
 
-from __future__ import annotations
-
 import re
 import textwrap
 from collections.abc import Iterator

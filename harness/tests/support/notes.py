@@ -1,7 +1,5 @@
 """Progress whose notes a test reads."""
 
-from __future__ import annotations
-
 from harness.common.progress import Progress
 
 

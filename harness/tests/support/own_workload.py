@@ -1,7 +1,5 @@
 """The workload that docs/own-work.md shows for an existing cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from harness.common.paths import project_root

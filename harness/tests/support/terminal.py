@@ -1,7 +1,5 @@
 """The `rackspan` command on a terminal of its own: its screen, and keys pressed."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import pty

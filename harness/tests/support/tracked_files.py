@@ -1,7 +1,5 @@
 """The files under version control, for tests that read them all."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from pathlib import Path

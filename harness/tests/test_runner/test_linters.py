@@ -1,7 +1,5 @@
 """Checkstyle and shellcheck: which files they check, and that they reject what the style forbids."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from pathlib import Path

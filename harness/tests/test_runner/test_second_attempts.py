@@ -1,7 +1,5 @@
 """pytest retries a test after a set-up failure and names it; every other failure is final."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import sys

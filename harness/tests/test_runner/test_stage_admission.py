@@ -1,7 +1,5 @@
 """Stages are admitted up to a number, and beyond it while the processors are idle."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 from concurrent.futures import CancelledError

@@ -1,7 +1,5 @@
 """The list of stages: what the default runs, what only --full runs, and how stages are chosen."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -1,7 +1,5 @@
 """Stages: what is counted as passed and failed, and that a failure stops nothing but shows."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

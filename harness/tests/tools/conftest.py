@@ -1,7 +1,5 @@
 """The cluster on which scripts are tried, one for all of them."""
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Scripts of the official archive, each started and used once on a real cluster; more of them in test_scripts.py."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

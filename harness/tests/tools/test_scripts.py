@@ -1,7 +1,5 @@
 """Scripts of the distribution's bin/ against a real cluster."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The settings that `kafka-racks.sh preflight --level 0` looks for."""
 
-from __future__ import annotations
-
 import re
 
 from harness.common.paths import project_root

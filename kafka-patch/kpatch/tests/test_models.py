@@ -1,7 +1,5 @@
 """The models of kafka-patch/models: what must hold holds, and what a rule prevents happens without it."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from pathlib import Path
 

@@ -21,51 +21,12 @@ pytestmark = [
 ]
 
 
-JVMS = Path("/usr/lib/jvm")
-
-
-def _official_jdk(jvms: Path = JVMS) -> Path | None:
-    """A JDK of the version that made the official classes, where the machine has one."""
-    found = [p for p in jvms.glob(f"*-{toolchain.OFFICIAL_JAVAC}-*") if (p / "bin" / "javac").exists()]
-    return found[0] if found else None
-
-
-def _compared(folder: Path, only: list[str]) -> list[toolchain.Comparison]:
-    """Modules of the base, compiled by the JDK in use; checked is what every JDK gives."""
+def test_unpatched_sources_give_the_official_classes(tmp_path: Path) -> None:
     up = upstream.load()
-    results = toolchain.compare(up, cli.sources(up), folder, only, print)
-    assert [c.artifact for c in results] == [m.artifact for m in up.modules if not only or m.artifact in only]
+    results = toolchain.compare(up, cli.sources(up), tmp_path / "chain", [], print)
+    assert [c.artifact for c in results] == [m.artifact for m in up.modules]
     for c in results:
-        assert c.total > 0 and not c.missing and not c.extra, c
-        assert not c.scala_differ, f"{c.artifact}: classes of Scala sources differ from the official ones"
-    return results
-
-
-def test_unpatched_sources_give_the_official_classes(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    jdk = _official_jdk()
-    if jdk is None:
-        pytest.skip(f"no JDK {toolchain.OFFICIAL_JAVAC} in {JVMS}, which made the official classes of Java sources")
-    monkeypatch.setenv("JAVA_HOME", str(jdk))
-    for c in _compared(tmp_path / "chain", []):
-        assert not c.java_differ, f"{c.artifact}: classes of Java sources differ from the official ones"
-        assert not c.switch_tables, c.switch_tables
-
-
-def test_an_older_javac_shows_in_classes_of_java_sources_alone(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Where no JDK 25 is in sight: lambdas are numbered in another order, and some switches have a class of tables."""
-    older = next((p for p in sorted(JVMS.glob("java-17-openjdk-*")) if (p / "bin" / "javac").exists()), None)
-    if older is not None:
-        monkeypatch.setenv("JAVA_HOME", str(older))
-    if toolchain.javac_major() >= toolchain.OFFICIAL_JAVAC:
-        pytest.skip("no older JDK on this machine: the test before shows more")
-    # With a JDK 25 the test before compiles all modules; this one needs only a module of many Java sources.
-    results = _compared(tmp_path / "chain", ["kafka-clients"] if _official_jdk() else [])
-    clients = next(c for c in results if c.artifact == "kafka-clients")
-    assert "org/apache/kafka/clients/admin/internals/AdminMetadataManager$1.class" in clients.switch_tables
-    assert clients.total - len(clients.java_differ) >= 900
-    for c in results:
-        if c.artifact == "kafka_2.13":
-            assert c.total - len(c.java_differ) >= 280
+        assert c.total > 0 and not (c.missing or c.extra or c.scala_differ or c.java_differ), c
 
 
 @pytest.mark.timeout(2 * 3600)  # nearly three minutes a patch on slow processors that are shared

@@ -1,7 +1,5 @@
 """The scripts of bin/ from their table."""
 
-from __future__ import annotations
-
 import subprocess
 import time
 from pathlib import Path

@@ -1,7 +1,5 @@
 """kafka-server-stop.sh selects and signals the right processes. The servers are shells with a broker's arguments."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

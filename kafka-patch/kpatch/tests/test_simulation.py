@@ -1,7 +1,5 @@
 """`gradle simulate`: its arguments, what it compiles and starts, and its failure."""
 
-from __future__ import annotations
-
 import argparse
 import subprocess
 from pathlib import Path

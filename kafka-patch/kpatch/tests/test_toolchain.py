@@ -35,13 +35,8 @@ def test_differences_are_those_of_java_or_of_scala_sources(tmp_path: Path, monke
     assert (found.java_differ, found.scala_differ) == (("org/A$B.class",), ("org/S.class",))
 
 
-def test_only_tables_of_switches_of_java_sources_are_no_extra_classes(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    table = b"... $SwitchMap$org$E ..."
-    made = SAME | {"org/A$1.class": table, "org/A$2.class": b"", "org/S$1.class": table, "org/A$C.class": table}
+def test_missing_and_extra_classes_are_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    made = SAME | {"org/A$1.class": b""}
     del made["org/A$B.class"]
     found = _compared(tmp_path, monkeypatch, made)
-    assert found.switch_tables == ("org/A$1.class",)
-    assert found.extra == ("org/A$2.class", "org/A$C.class", "org/S$1.class")
-    assert found.missing == ("org/A$B.class",)
+    assert (found.missing, found.extra) == (("org/A$B.class",), ("org/A$1.class",))

@@ -1,7 +1,5 @@
 """Pictures of a benchmark: latency by percentile, latency saved, and every block."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The blocks of a benchmark: which count, which are invalid and why, and how many of them each mode has."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping, Sequence

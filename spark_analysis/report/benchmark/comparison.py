@@ -4,8 +4,6 @@ Primary endpoints are those of the run's plan, fixed beforehand: p50 and p99 of 
 their p-values are adjusted by Holm, and one that does not pass is not called a difference.
 """
 
-from __future__ import annotations
-
 from typing import Any
 
 from spark_analysis.report.benchmark.rounds import BY_ROUND, Rounds, noise_and_verdict, noise_of

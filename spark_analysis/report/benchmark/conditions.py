@@ -1,7 +1,5 @@
 """The conditions of a benchmark beyond its rate: values, keys, measured compression, and the racks of its replicas."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from pathlib import PurePath

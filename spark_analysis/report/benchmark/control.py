@@ -1,7 +1,5 @@
 """Names the reason why a benchmark that has a control could not measure its noise."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from spark_analysis.report.benchmark.blocks import FAULT, QUIET, valid_rounds

@@ -1,7 +1,5 @@
 """The time of a fault: the longest latency and the longest silence of every part, and one round of it over time."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Sequence
 from typing import Any

@@ -1,7 +1,5 @@
 """Differential flame graphs as SVG: callers above their callees, red where a mode takes longer than the baseline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from html import escape
 from typing import Any

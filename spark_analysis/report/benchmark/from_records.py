@@ -1,7 +1,5 @@
 """The raw data of a benchmark from its run folder, by Spark: the only file of this folder that needs Spark."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from itertools import pairwise
 from typing import Any
@@ -146,9 +144,10 @@ def _needed(mode: dict[str, Any], spec: dict[str, Any]) -> tuple[str, int, int, 
 def _awaited(spark: SparkSession, events: Sequence[dict[str, Any]]) -> DataFrame:
     """The replicas waited for at level 2, as `oracle.with_sets` needs them, from the notes of the run."""
     noted = [one for e in events if (e["kind"], e["name"]) == ("note", "awaited-sets") for one in e["data"]["sets"]]
+    ended: list[dict[str, Any]] = [*noted, {}]
     known = [
         (*(now[name] for name in _OF_SET), then["from_ns"] if _is_same_place(now, then) else 2**62)
-        for now, then in pairwise([*noted, {}])
+        for now, then in pairwise(ended)
     ]
     schema = "topic string, partition int, leader int, members array<int>, from_ns long, until_ns long"
     return local_frame(spark, known, schema)

@@ -3,8 +3,6 @@
 Numbers are those of the project's performance goals (P0 to P8); a floor must hold before a release.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any

@@ -1,7 +1,5 @@
 """The headline of benchmarks: latency with acks=min.insync.replicas against acks=all, and what each promises."""
 
-from __future__ import annotations
-
 import math
 from typing import Any
 

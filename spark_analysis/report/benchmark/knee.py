@@ -1,7 +1,5 @@
 """Throughput at the knee: the steps of rate that each mode went through, and its highest throughput."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from statistics import median
 from typing import Any

@@ -1,7 +1,5 @@
 """Records of every mode beside an ideal quorum for the same records: how much later than it they were answered."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence, Set
 from typing import Any

@@ -1,7 +1,5 @@
 """The part of the document about a benchmark: latency of every mode, comparison with the baseline, and goals."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import replace
 from statistics import median

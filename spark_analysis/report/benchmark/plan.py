@@ -1,7 +1,5 @@
 """A run beside the plan that it wrote before it began: rounds that are missing or too many, and earlier runs."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

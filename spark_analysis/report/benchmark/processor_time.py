@@ -1,7 +1,5 @@
 """Processor time of the brokers per acknowledged record: what a mode costs them, whatever else runs (P0)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping, Sequence
 from statistics import median

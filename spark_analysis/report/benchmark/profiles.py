@@ -1,7 +1,5 @@
 """Each profiled mode compared with the baseline: methods, phases of requests, and the trees of the flame graphs."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence

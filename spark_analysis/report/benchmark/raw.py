@@ -3,8 +3,6 @@
 `from_records.py` makes it of a run folder by Spark; files keep it (input/kept_counts.py), and need neither.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import cached_property

@@ -1,7 +1,5 @@
 """Variants of a benchmark against each other, round by round: ratios with their intervals; plain numbers, no Spark."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
@@ -139,7 +137,7 @@ def _pooled(rounds: Sequence[Mapping[float, int]], per_thousand: float) -> float
     if not carried(together.total(), per_thousand):
         return None
     values = np.array(sorted(together), dtype=np.float64)
-    return quantile(values, np.array([together[v] for v in values.tolist()]), [per_thousand])[0]
+    return quantile(values, np.array([together[v] for v in values.tolist()], dtype=np.float64), [per_thousand])[0]
 
 
 def differences(values: Sequence[float], not_shown: str = "") -> dict[str, Any] | None:
@@ -234,8 +232,7 @@ def _row(
     values: list[float] | None = None,
     not_shown: str = "",
 ) -> dict[str, Any]:
-    known = (middle, None, None) if found is None else (found.estimate, found.low, found.high)
-    if method == POOLED:
-        known = (middle, *known[1:])
-    row = {"estimate": known[0], "low": known[1], "high": known[2], "p": p, "not_shown": not_shown}
+    estimate = middle if found is None or method == POOLED else found.estimate
+    low, high = (None, None) if found is None else (found.low, found.high)
+    row = {"estimate": estimate, "low": low, "high": high, "p": p, "not_shown": not_shown}
     return {**row, "rounds": rounds, "method": method, "by_round": values or []}

@@ -1,7 +1,5 @@
 """The bytes between racks and on disk for each record of a benchmark, where its backend counted them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from statistics import median
 from typing import Any

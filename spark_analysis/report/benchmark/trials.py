@@ -5,8 +5,6 @@ interval over rounds does not include their effect. Only several trials separate
 (P0).
 """
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Sequence
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """The goals that a benchmark run measures: the table of goals from the run's own numbers."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

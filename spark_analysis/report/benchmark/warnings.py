@@ -1,7 +1,5 @@
 """Warnings of a benchmark: blocks that do not count, differences from the plan, errors of the ideal, a busy machine."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from spark_analysis.report import words

@@ -1,7 +1,5 @@
 """The rows of the scorecard, with their goals."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from enum import Enum

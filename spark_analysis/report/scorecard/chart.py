@@ -1,7 +1,5 @@
 """Latency against throughput for each variant, with one column for each distance."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from matplotlib import pyplot as plt

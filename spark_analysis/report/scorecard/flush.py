@@ -1,7 +1,5 @@
 """The price of the flush: Rackspan's default beside its opt-out, and beside stock Kafka with and without flushes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

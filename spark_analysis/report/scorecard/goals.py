@@ -1,7 +1,5 @@
 """The goals for the price of Rackspan and for its relay, and whether a run meets them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Any
 

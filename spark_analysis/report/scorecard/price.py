@@ -1,7 +1,5 @@
 """The tables on the price: the goals, the ratios with equal settings, and every variant with its bytes."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Any
 

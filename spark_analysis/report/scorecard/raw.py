@@ -1,7 +1,5 @@
 """The raw data of a scorecard: its samples, and the latencies that the clients counted during them."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any

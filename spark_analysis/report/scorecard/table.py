@@ -1,7 +1,5 @@
 """Computes the scorecard's rows from its samples, and puts them into words."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from statistics import median
 from typing import Any

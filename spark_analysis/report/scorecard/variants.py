@@ -1,7 +1,5 @@
 """The scorecard's samples by variant, which is one distribution with one set of settings under one load."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The isolation of labs, and their clean-up."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

@@ -1,7 +1,5 @@
 """Draws of clusters and losses have all that the system test needs; answers are evaluated as they should."""
 
-from __future__ import annotations
-
 import pytest
 
 from system_tests.lib.drawn_losses import AnswerCounts, draw, draw_data_loss, suffers, touched

@@ -1,7 +1,5 @@
 """third-party clients: their programs' lines, the evaluate of the matrix, the tables."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from pathlib import Path
@@ -12,13 +10,11 @@ import pytest
 from harness.common.errors import RackspanError
 from harness.common.paths import project_root
 from harness.common.progress import Progress
-from harness.distribution import packages
 from harness.ducktape_support.load_service import Acks
 from harness.ducktape_support.steered_service import Row
 from harness.load.third_party_clients import prepare, registry
 from harness.load.third_party_clients.output import Records, report_read
 from harness.load.third_party_clients.registry import CLIENTS, named
-from harness.load.third_party_clients.toolchains import GO, NODE, Toolchain
 from harness.run_folder.run_folder import arrow_schema
 from system_tests.third_party_clients import outcomes, table
 from system_tests.third_party_clients.outcomes import ClientResult, Reported
@@ -72,51 +68,21 @@ def test_the_registry_has_one_of_each_kind_and_only_one_that_is_ours() -> None:
     assert named("aiokafka").skip_reason == ""
 
 
-def test_a_client_without_its_tools_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_client_without_its_tools_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     notes: list[str] = []
     made: list[str] = []
     monkeypatch.setattr(prepare, "gradle", lambda tasks, label, progress: made.extend(tasks))
     monkeypatch.setattr(shutil, "which", lambda name: None if name == "npm" else f"/usr/bin/{name}")
-    monkeypatch.setattr(Toolchain, "installed", lambda self: Path("/new", self.program))
     progress = Progress()
     monkeypatch.setattr(progress, "note", notes.append)
     prepare.prepare(progress)
     assert notes == ["no npm on this machine: install it, or its clients are not run"]
-    assert made == [
-        "--continue",
-        "oldJavaClient",
-        "newJavaClient",
-        "sparkConnector",
-        "olderGoClient",
-        "goClient",
-        "-Pgo=/new/go",
-    ]
+    assert made == ["--continue", "oldJavaClient", "newJavaClient", "sparkConnector", "goClient", "olderGoClient"]
     monkeypatch.setattr(registry, "NODE_PROGRAM", project_root() / "build" / "none" / "client.js")
     assert named("kafkajs").skip_reason == "build/none/client.js was not built"
     r = ClientResult("c", "Client", skip_reason=named("kafkajs").skip_reason)
     outcomes.skipped([result(), r])
     assert r.violations == ["not run: build/none/client.js was not built"]
-
-
-def test_old_tools_without_micromamba_skip_only_the_newest_clients(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    for name, version in {"go": "go version go1.19.8 linux/amd64", "node": "v18.20.4", "npm": "9.2.0"}.items():
-        (tmp_path / name).write_text(f"#!/bin/sh\necho {version}\n")
-        (tmp_path / name).chmod(0o755)
-    notes: list[str] = []
-    made: list[str] = []
-    monkeypatch.setenv("PATH", str(tmp_path))
-    monkeypatch.setattr(packages, "cache_folder", lambda: tmp_path)
-    monkeypatch.setattr(registry, "NODE_PROGRAM", tmp_path / "node")
-    monkeypatch.setattr(prepare, "gradle", lambda tasks, label, progress: made.extend(tasks))
-    progress = Progress()
-    monkeypatch.setattr(progress, "note", notes.append)
-    prepare.prepare(progress)
-    assert [note.partition(":")[0] for note in notes] == [NODE.missing, GO.missing]
-    assert made == ["--continue", *prepare.TASKS]
-    assert named("kafkajs").skip_reason == ""
-    assert named("platformatic").skip_reason == "node 22.22 or later is not installed"
 
 
 def test_an_outage_that_ends_well() -> None:

@@ -4,8 +4,6 @@ The seed's brokers 0 to 3 are 1 to 4 here; 1 and 2 are in rack a, 3 in rack b, 4
 this order.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 
 from system_tests.lib import listing

@@ -1,7 +1,5 @@
 """KIP-427: the three worked examples, broker by broker, in metrics and in kafka-topics.sh."""
 
-from __future__ import annotations
-
 from harness.cluster.cluster_view import Partition
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks

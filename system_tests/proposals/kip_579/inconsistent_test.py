@@ -1,7 +1,5 @@
 """KIP-579: a topic that requires more replicas, or racks, than its partitions have."""
 
-from __future__ import annotations
-
 import re
 import time
 

@@ -1,7 +1,5 @@
 """KIP-637: a producer that knows what its topics require avoids partitions that would refuse its writes."""
 
-from __future__ import annotations
-
 import time
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """An operator inside a site follows docs/operations/two-sites.md while the link to the other site is cut."""
 
-from __future__ import annotations
-
 import json
 
 from harness.common.wait import wait_for

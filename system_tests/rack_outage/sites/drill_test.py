@@ -5,8 +5,6 @@ The autopilots have only the documented ACLs. A consumer group and an exactly-on
 `--global cycles=20` of harness.ducktape_support.session sets the number of failures.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress

@@ -1,7 +1,5 @@
 """The procedure of docs/operations/two-sites.md for a site that will not return."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 
 from harness.common.wait import wait_for

@@ -1,7 +1,5 @@
 """Single runs of the autopilot by a user who has exactly the documented permissions."""
 
-from __future__ import annotations
-
 import re
 
 from harness.admin.topics import MIN_RACKS

@@ -1,7 +1,5 @@
 """rebalance and replace-rack replace a running and a lost rack under load, beside the work of other operators."""
 
-from __future__ import annotations
-
 import json
 from signal import SIGKILL
 

@@ -1,7 +1,5 @@
 """Consumers leave a leader that was replaced behind a cut link, and return to one that had only lost the quorum."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 

@@ -1,7 +1,5 @@
 """The traffic between two sites that kafka-racks.sh reports is the traffic that the router between them counts."""
 
-from __future__ import annotations
-
 import os
 import threading
 import time

@@ -1,7 +1,5 @@
 """An autopilot that runs beside other tools, as its metrics and its log show it."""
 
-from __future__ import annotations
-
 import json
 
 from harness.common.wait import wait_for

@@ -1,7 +1,5 @@
 """All racks lose power, and one broker stays down. This test needs root."""
 
-from __future__ import annotations
-
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.file_system import mount_disks

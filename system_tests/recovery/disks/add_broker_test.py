@@ -1,7 +1,5 @@
 """The procedure of docs/operations/rebalance.md that adds a broker."""
 
-from __future__ import annotations
-
 import json
 
 from harness.admin.reassignment import places, wait_reassigned

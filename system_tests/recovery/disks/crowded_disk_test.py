@@ -1,7 +1,5 @@
 """A large disk that other files have nearly filled takes writes, and still stops no broker. Needs root."""
 
-from __future__ import annotations
-
 import shutil
 from contextlib import ExitStack
 

@@ -1,7 +1,5 @@
 """Damage to the files of a stopped replica that its broker does not notice until a consumer reads it."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Callable
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """All racks lose power at once, on real file systems, with the default flushing. These tests need root."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager

@@ -1,7 +1,5 @@
 """A full disk stops no broker: writes are rejected, reads and deletions continue, and writes resume. Needs root."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

@@ -1,7 +1,5 @@
 """Devices stop or slow down while their page caches still take writes. These tests need root."""
 
-from __future__ import annotations
-
 from harness.common.wait import pause
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.file_system import at_speed, flushes_hung, repair_disks

@@ -1,7 +1,5 @@
 """The positive control: a power cut that loses acknowledged records on stock, and none with min.insync.racks."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from harness.recording.log_errors import Allowed

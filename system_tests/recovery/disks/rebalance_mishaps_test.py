@@ -1,7 +1,5 @@
 """rebalance on a cluster that changes meanwhile, and that has the forgotten throttles of earlier work."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator

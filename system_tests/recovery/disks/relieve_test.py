@@ -1,7 +1,5 @@
 """rebalance moves replicas off a full disk, and into log directories with room. Needs root."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from confluent_kafka import KafkaError, Producer

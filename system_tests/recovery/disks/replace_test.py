@@ -1,7 +1,5 @@
 """The procedures of docs/operations/replace.md for controllers and whole racks."""
 
-from __future__ import annotations
-
 from harness.cluster.node import KafkaNode
 from harness.cluster.server_properties import AUTO_JOIN
 from harness.common.wait import wait_for

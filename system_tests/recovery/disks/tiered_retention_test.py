@@ -1,7 +1,5 @@
 """A leader that has just started keeps the records of a tiered topic that are within retention.bytes."""
 
-from __future__ import annotations
-
 import tempfile
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """Tiered storage through a rack outage, a recovery and replaced disks, while producers write at full speed."""
 
-from __future__ import annotations
-
 import tempfile
 from contextlib import ExitStack
 from pathlib import PurePath

@@ -1,7 +1,5 @@
 """`kafka-racks.sh verify` under load, on each kind of damage, after a rebuild and beside a silent broker."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A leader whose request handlers are busy for seconds keeps its partitions, as in stock Kafka."""
 
-from __future__ import annotations
-
 import math
 import random
 import socket

@@ -1,7 +1,5 @@
 """Records that DeleteRecords or retention has removed stay deleted, whichever replica is elected."""
 
-from __future__ import annotations
-
 import tempfile
 from functools import partial
 

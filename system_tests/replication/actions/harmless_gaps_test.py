@@ -1,7 +1,5 @@
 """Logs that only look as if they had lost records keep all of them and get leaders, as on stock Kafka."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from ducktape.mark import matrix

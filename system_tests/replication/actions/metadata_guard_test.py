@@ -1,7 +1,5 @@
 """Events that look like lost metadata to a node, but after which stock Kafka serves all records."""
 
-from __future__ import annotations
-
 from ducktape.mark import matrix
 
 from harness.cluster.node import METADATA, KafkaNode

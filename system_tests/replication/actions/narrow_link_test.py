@@ -1,7 +1,5 @@
 """A narrow link removes no follower that is still receiving, and moves no leader. A follower that hangs does leave."""
 
-from __future__ import annotations
-
 from confluent_kafka import KafkaError, Producer
 
 from harness.common.wait import pause, wait_for

@@ -1,7 +1,5 @@
 """Faults that hit every broker and end in turn move no leader and cost no record, as on stock Kafka."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Disks that stall together or briefly move no leader, as on stock Kafka. These tests need root."""
 
-from __future__ import annotations
-
 from ducktape.mark import matrix
 
 from harness.common.wait import pause, wait_for

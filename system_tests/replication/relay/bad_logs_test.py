@@ -1,7 +1,5 @@
 """A new replica equals its leader, although its relay has other bytes or none."""
 
-from __future__ import annotations
-
 import tempfile
 from pathlib import Path
 from typing import Any

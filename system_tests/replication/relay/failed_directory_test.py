@@ -1,7 +1,5 @@
 """A failed log directory takes only its own replicas out of the ISR, and the other directory keeps relaying."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

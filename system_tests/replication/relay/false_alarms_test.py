@@ -1,7 +1,5 @@
 """Events that must not make a healthy relay look failed for long, or shrink the ISR."""
 
-from __future__ import annotations
-
 import os
 from typing import Any
 

@@ -1,7 +1,5 @@
 """A fault of the relay takes only the relay out of the ISR, and its mate continues from the leader."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any

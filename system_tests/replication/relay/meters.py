@@ -1,7 +1,5 @@
 """What the meters of brokers and the router's counters say about the relay."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass

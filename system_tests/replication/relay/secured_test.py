@@ -1,7 +1,5 @@
 """The relay works over SASL_SSL, and serves only users with ClusterAction."""
 
-from __future__ import annotations
-
 import struct
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The relay is switched on and off under load, and the router counts what enters the second site."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from harness.common.wait import Pending, wait_for

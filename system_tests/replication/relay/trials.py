@@ -1,7 +1,5 @@
 """Named trials on one cluster under a light load, and the checks that follow all of them."""
 
-from __future__ import annotations
-
 import time
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence

@@ -1,7 +1,5 @@
 """Transactions, throttles and several log directories, with three replicas in a rack and several fetchers."""
 
-from __future__ import annotations
-
 import time
 from contextlib import closing
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A librdkafka job with default settings continues after the loss of its group coordinator's site."""
 
-from __future__ import annotations
-
 import threading
 from concurrent.futures import Future
 from contextlib import ExitStack

@@ -1,7 +1,5 @@
 """A Java job with default settings survives a transaction coordinator that was replaced behind a cut link."""
 
-from __future__ import annotations
-
 from harness.common.wait import wait_for
 from harness.faults.network import cut
 from system_tests.lib import outages

@@ -1,7 +1,5 @@
 """Pipelined transactions stay open and running while the cluster is rolled back to brokers without pipelining."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from harness.admin.topics import MIN_RACKS

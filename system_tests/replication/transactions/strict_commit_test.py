@@ -1,7 +1,5 @@
 """Commits have the guarantee of their strictest topic, whatever the internal topics require."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 from confluent_kafka import Consumer, Producer, TopicPartition

@@ -1,7 +1,7 @@
 module rackspan/client
 
-// The older releases, which still compile with Go 1.19 of Debian 12. newest.mod has the newest ones.
-go 1.21
+// Older releases that are still common. newest.mod has the newest ones.
+go 1.27
 
 require (
 	github.com/IBM/sarama v1.43.3

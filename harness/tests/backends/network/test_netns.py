@@ -1,7 +1,5 @@
 """Backend netns: delays as requested, changed and cut while hosts run, and the rights that it needs."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """A real cluster on the backend netns: racks are cut off and healed, as Kafka and the command report it."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

@@ -1,7 +1,5 @@
 """The stalls between distant racks: what counts as a stall or a loss."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pyarrow as pa

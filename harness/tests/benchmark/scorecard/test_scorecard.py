@@ -1,7 +1,5 @@
 """The plan and the exit code of the scorecard. The stage `scorecard` runs it on real clusters."""
 
-from __future__ import annotations
-
 import math
 from collections import Counter
 from dataclasses import replace

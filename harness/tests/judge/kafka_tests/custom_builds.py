@@ -1,7 +1,5 @@
 """Custom builds that take a second to make: a built distribution with a few classes replaced, and patches beside it."""
 
-from __future__ import annotations
-
 import difflib
 import json
 import subprocess

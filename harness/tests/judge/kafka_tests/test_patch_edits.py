@@ -1,7 +1,5 @@
 """The test parts of a user's patches are applied to Kafka's published sources, and every file is accounted for."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import subprocess

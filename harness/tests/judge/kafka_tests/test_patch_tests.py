@@ -1,7 +1,5 @@
 """The tests of a user's patches, and Kafka's tests of the changed classes, with real compilers and JVMs."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The level of rackspan.version that clusters of upstream's tests start with."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A patch is blamed only for a failure that repeats, and that the base does not have."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """The second attempt of a class of upstream's tests: when there is one, and that its outcome is remembered."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

@@ -1,7 +1,5 @@
 """Upstream's tests on two distributions: what is compared, what is remembered, and that a broken class is named."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """The control, the margins that follow from it, and the clusters on which a campaign plays, without real clusters."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, nullcontext

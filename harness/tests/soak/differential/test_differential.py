@@ -1,7 +1,5 @@
 """The differential campaign without a cluster: draws, figures, verdicts and options."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from itertools import product

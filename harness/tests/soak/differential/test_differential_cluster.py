@@ -1,7 +1,5 @@
 """One draw on real clusters, with a candidate that is worse in a way that no timing can hide."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest

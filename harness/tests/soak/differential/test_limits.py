@@ -1,7 +1,5 @@
 """The published limits: what they allow, what they never allow, and that the manual states the same ones."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from pathlib import Path
