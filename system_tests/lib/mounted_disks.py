@@ -1,8 +1,7 @@
 """Real file systems for the brokers of a test. They need root."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
+from contextlib import suppress
 from itertools import cycle
 from pathlib import Path
 
@@ -59,6 +58,18 @@ def add_second_disk(kafka: KafkaRacks, name: str, size: int = BYTES) -> DiskImag
 def directory_gauge(node: KafkaNode, name: str) -> dict[str, float]:
     """Returns a gauge of a broker's log directories, by path."""
     return {s.labels["directory"]: s.value for s in scrape(node.node) if s.name == f"kafka_log_LogManager_{name}"}
+
+
+def has_hung_page_fault(node: KafkaNode) -> bool:
+    """True if a thread of a local broker waits for a frozen file system outside a system call, as on a mapped index."""
+    process, _ = node.look()
+    assert process is not None
+    for thread in Path(f"/proc/{process.pid}/task").iterdir():
+        with suppress(FileNotFoundError, ProcessLookupError):  # The thread has ended.
+            is_blocked = "\nState:\tD" in (thread / "status").read_text()
+            if is_blocked and (thread / "syscall").read_text().startswith("-1 "):
+                return True
+    return False
 
 
 def wait_warning(kafka: KafkaRacks, kind: str, *directories: str | Path) -> tuple[int, str]:

@@ -1,7 +1,5 @@
 """Real file systems hang, fail and lose power under producers. These tests need root."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 
@@ -14,7 +12,14 @@ from harness.faults.power import power_cut
 from harness.recording.log_errors import Allowed
 from system_tests.lib import acks, outages
 from system_tests.lib.base import PATIENT, RackTest
-from system_tests.lib.mounted_disks import DISK_FAILED, add_second_disk, directory_gauge, needs_disks, wait_warning
+from system_tests.lib.mounted_disks import (
+    DISK_FAILED,
+    add_second_disk,
+    directory_gauge,
+    has_hung_page_fault,
+    needs_disks,
+    wait_warning,
+)
 from system_tests.lib.outages import EVERY_ORDER, TWO_RACKS
 from system_tests.lib.writers import Writers
 
@@ -38,7 +43,8 @@ class BadDisk(RackTest):
             with disk_hung(kafka.kafka, "c1", events=self.run):
                 self._wait_writable(writers, "hung")
                 wait_fenced(kafka, "c1")
-                expect_named(kafka, image.directory, "hung-directory", "LogDirectoryHung")
+                if not has_hung_page_fault(kafka.node("c1")):  # That stops the JVM, so it reports nothing.
+                    expect_named(kafka, image.directory, "hung-directory", "LogDirectoryHung")
             kafka.kafka.wait_in_sync()
             kafka.try_tool("kafka-leader-election.sh", "--election-type", "preferred", "--all-topic-partitions")
             writers.wait_writable()
