@@ -69,7 +69,15 @@ final class ServerFixture implements AutoCloseable {
 
     /** The number of requests that the network thread has read from its sockets. */
     long readRequests() {
-        return metrics.metrics().entrySet().stream().filter(metric -> metric.getKey().name().equals("response-total"))
+        return total("response-total");
+    }
+
+    long polls() {
+        return total("select-total");
+    }
+
+    private long total(String name) {
+        return metrics.metrics().entrySet().stream().filter(metric -> metric.getKey().name().equals(name))
             .mapToLong(metric -> ((Number) metric.getValue().metricValue()).longValue()).sum();
     }
 

@@ -73,7 +73,14 @@ public final class ReadAhead {
         return pipeline == null || pipeline.admitsInput();
     }
 
-    /** Writes the new responses of pipelines. If it returns true, process the completed sends and call it again. */
+    /** Call it after Kafka has queued a response. That of a fetch is written without a poll too. */
+    public void queued(RequestChannel.Request request) {
+        if (request.header().apiKey() == ApiKeys.FETCH) {
+            network.unwritten().add(request.context().connectionId);
+        }
+    }
+
+    /** Writes the new responses. If it returns true, process the completed sends and call it again. */
     public boolean write() {
         boolean hasCompleted = false;
         while (!network.unwritten().isEmpty()) {
