@@ -6,10 +6,10 @@ parts:
   - workload: equal-settings
     change:
       name: equal-settings-2ms
-      about: Compares the CPU time of warm brokers with stock Kafka's, with the same producer and racks 2 ms apart.
+      about: Compares the CPU time of the brokers with stock Kafka's, with the same producer and racks 2 ms apart.
       cluster: {links: {default: 2ms}}
   - workload: equal-settings
     change:
       name: equal-settings-20ms
-      about: Compares the CPU time of warm brokers with stock Kafka's, with the same producer and racks 20 ms apart.
+      about: Compares the CPU time of the brokers with stock Kafka's, with the same producer and racks 20 ms apart.
       cluster: {links: {default: 20ms}}

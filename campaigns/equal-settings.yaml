@@ -1,6 +1,8 @@
 apiVersion: rackspan/v1
 name: equal-settings
-about: Compares the CPU time of warm brokers with stock Kafka's, with the same producer, without flushes and without delay.
+about: >-
+  Compares the CPU time of the brokers with stock Kafka's, with the same producer, without flushes and without delay.
+  The rounds include the end of the warm-up, and the profiles after them show warm brokers.
 cluster:
   backend: netns
   racks: {a: 1, b: 1, c: 1}
