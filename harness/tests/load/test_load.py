@@ -272,7 +272,7 @@ PRODUCE = ["produce", "--producer", "p", "--bootstrap", "localhost:1", "--topic"
         (
             ["fly"],
             "invalid choice: 'fly' (choose from 'produce', 'read', 'copy', 'streams', 'cycles', 'consume', 'topics', "
-            "'serve'); see --help",
+            "'stacks', 'request-log', 'serve'); see --help",
         ),
         ([], "too few arguments; see --help"),
         (["produce", "--rtae", "5"], "unrecognized arguments: '--rtae'; see --help"),
