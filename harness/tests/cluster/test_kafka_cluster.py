@@ -231,6 +231,7 @@ def test_the_next_up_uses_kept_data(home: Path) -> None:
     spec = small("kept", metrics=False)
     cluster = KafkaCluster.up(spec)
     Topics(cluster.bootstrap).create("t", [[1], [1]])
+    wait_for("the broker to know the topic", lambda: bool(cluster.view().partitions), STUCK)
     topic = Topics(cluster.bootstrap).id("t")
     cluster.down(keep_data=True)
     assert set(cluster.node_states(["a1", "ctrl-1"]).values()) == {"stopped"}

@@ -219,9 +219,13 @@ def test_a_controller_is_healthy_once_it_has_a_quorum(engine: Any, image: str) -
             return b"has not caught up with the quorum" in done.output or Pending(done.output.decode())
 
         wait_for("the controller's listener", waits_for_quorum, STUCK)
-        with started(engine, image, controller(2), network_mode=f"container:{first.id}") as second:
-            wait_healthy(first)
-            wait_healthy(second)
+        network = f"container:{first.id}"
+        with (  # The first election of a cluster waits for all voters.
+            started(engine, image, controller(2), network_mode=network) as second,
+            started(engine, image, controller(3), network_mode=network) as third,
+        ):
+            for container in (first, second, third):
+                wait_healthy(container)
 
 
 def refusal(topic: str) -> str:
