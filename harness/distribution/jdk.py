@@ -6,7 +6,7 @@ import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
-# The official classes of Kafka come from this javac. Spark and Scala's compiler support no later one.
+# The official classes of Kafka come from this javac.
 VERSION = 25
 PACKAGE = f"openjdk-{VERSION}-jdk-headless"
 DEBIAN = Path("/usr/lib/jvm")  # where Debian and Ubuntu install theirs
