@@ -28,7 +28,10 @@ def holding(*nodes: str, settings: dict[str, object] | None = None) -> dict[str,
 
 
 class HeldFollower:
-    """Controls one broker of a `holding` spec. Create it before any other topic that the broker follows."""
+    """Controls one broker of a `holding` spec. Create it before any other topic that the broker follows.
+
+    It does not release flushed topics, because they have fetchers of their own.
+    """
 
     def __init__(self, bootstrap: str, topics: Topics, broker: int, leaders: Sequence[int]) -> None:
         self._topic = f"release-{broker}"

@@ -28,7 +28,7 @@ class LoweredMinimum(RackTest):
             topics = self.topics(kafka)
             lost, slow = (HeldFollower(kafka.bootstrap, topics, broker, [1]) for broker in (2, 3))
             for topic in (APPENDED, REJECTED):
-                topics.create(topic, [[1, 2]], min_insync_replicas=1, min_insync_racks=2)
+                topics.create(topic, [[1, 2]], min_insync_replicas=1, min_insync_racks=2, flush_before_ack="false")
             topics.create(BARRIER, [[1, 3]], min_insync_replicas=1)
             writer = _Writer(kafka.bootstrap)
             for topic, follower in {APPENDED: lost, REJECTED: lost, BARRIER: slow}.items():
