@@ -21,7 +21,9 @@ from system_tests.lib.wire import produce_sequence
 from system_tests.lib.writers import Writers
 
 READ_AHEADS = "kafka_server_ReplicaManager_ProduceReadAheadsPerSec_total"
+PROCESSOR = "kafka.network.Processor"
 SECONDS = 120.0
+IN_FLIGHT = 5
 RETAINED_BATCHES = 20
 PRODUCER_ID = 4711
 QUOTA = 12_000  # bytes per second
@@ -170,6 +172,7 @@ class Streams(RackTest):
             kafka.tool("kafka-acls.sh", "--add", "--producer", *rights)
             quota = ("--entity-name", "throttled", "--add-config", f"producer_byte_rate={QUOTA}")
             kafka.tool("kafka-configs.sh", "--alter", "--entity-type", "users", *quota)
+            kafka.tool("kafka-configs.sh", "--alter", "--broker-logger", "1", "--add-config", f"{PROCESSOR}=DEBUG")
             alone = {"batch.size": "0", "enable.idempotence": "false"}
             load: dict[str, Any] = {"size": RECORD_BYTES, "duration": 35, "retries": 0, "properties": alone}
             # The quota leaves a backlog, which takes time to close.
@@ -177,7 +180,11 @@ class Streams(RackTest):
             requests = {}
             for name, producer in producers.items():
                 sent = producer.finish(120)
-                expect.all_acknowledged(sent, len(sent))
+                # As in stock Kafka, a session can expire while a throttle keeps requests in the socket.
+                expired = kafka.logged("a1", f"Disconnecting expired channel.*clientId=load-{name},", ["server.log"])
+                cut_off = sent.counts.get(("NETWORK_EXCEPTION", ""), 0)
+                assert len(expired) <= 1 and cut_off <= IN_FLIGHT * len(expired), (sent.counts, expired)
+                assert len(sent.ok) == len(sent) - cut_off, sent.counts
                 read = self.read(kafka, name)
                 expect.once_each([sent], read)
                 assert [row["seq"] for row in read] == sorted(row["seq"] for row in read), "appended out of order"
