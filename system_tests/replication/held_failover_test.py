@@ -10,8 +10,10 @@ from system_tests.lib import acks, expect, values
 from system_tests.lib.base import RackTest
 from system_tests.lib.controllers import wait_warning
 from system_tests.lib.electable_set import is_led
+from system_tests.lib.kafka_racks import ask
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import SECONDS, TWO_RACKS
+from system_tests.lib.transactions import TRANSACTION_LOG, begun
 
 RACKS = "q:0,a:1,b:1,c:1"
 # Much longer than the tests wait.
@@ -62,6 +64,22 @@ class HeldFailover(RackTest):
             wait_for("broker 1 to be replaced", lambda: is_led(kafka, "orders", 2), SECONDS)
             kafka.wait_in_sync("orders", seconds=SECONDS)
             assert set(values.read(kafka, "orders")) == set(written)
+
+    def test_a_transaction_coordinator_holds_nothing_back(self) -> None:
+        """It does not wait for its Complete records, but they may be lost. Only the client's topic is named."""
+        settings = SETTINGS | {"transaction.state.log.num.partitions": 1}
+        with self.racks(self.spec(RACKS, settings=settings), shared=False) as kafka:
+            self.topics(kafka).create(TRANSACTION_LOG, [[1, 2, 3]], cleanup_policy="compact", **TWO_RACKS)
+            self.topics(kafka).create("orders", [[1, 2, 3]], **TWO_RACKS)
+            for _ in range(2):  # The second producer waits for the Complete record of the first.
+                begun(kafka, "job", "orders").commit_transaction(SECONDS)
+            values.write(kafka, "orders", "early", 1, acks="1")
+
+            def held() -> list[str]:
+                return [each["text"] for each in ask(kafka, "status")[1]["warnings"] if each["kind"] == HELD]
+
+            (text,) = wait_for("failover to be held back", held, SECONDS)
+            assert "orders" in text and TRANSACTION_LOG not in text, text
 
     def test_a_follower_stays_in_sync_if_only_the_controller_allows_unclean_elections(self) -> None:
         """Neither its leader nor the controller removes it early."""
