@@ -10,7 +10,6 @@ from system_tests.lib import acks, expect, values
 from system_tests.lib.base import RackTest
 from system_tests.lib.controllers import wait_warning
 from system_tests.lib.electable_set import is_led
-from system_tests.lib.kafka_racks import ask
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import SECONDS, TWO_RACKS
 from system_tests.lib.transactions import TRANSACTION_LOG, begun
@@ -74,12 +73,8 @@ class HeldFailover(RackTest):
             for _ in range(2):  # The second producer waits for the Complete record of the first.
                 begun(kafka, "job", "orders").commit_transaction(SECONDS)
             values.write(kafka, "orders", "early", 1, acks="1")
-
-            def held() -> list[str]:
-                return [each["text"] for each in ask(kafka, "status")[1]["warnings"] if each["kind"] == HELD]
-
-            (text,) = wait_for("failover to be held back", held, SECONDS)
-            assert "orders" in text and TRANSACTION_LOG not in text, text
+            text = wait_warning(kafka, "status", HELD, "orders", 0)["text"]
+            assert TRANSACTION_LOG not in text, text
 
     def test_a_follower_stays_in_sync_if_only_the_controller_allows_unclean_elections(self) -> None:
         """Neither its leader nor the controller removes it early."""

@@ -1,7 +1,6 @@
 """The Helm chart, as far as `helm template` shows it. The Kubernetes stage installs Helm and runs these tests."""
 
 import shutil
-import subprocess
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +14,7 @@ from harness.distribution.helm import CHART, CONFIG
 from harness.distribution.manifests import manifests
 from harness.tests.support.chart import pod, rendered
 from harness.tests.support.entry_point import Container
+from harness.tests.support.history import unpack
 
 pytestmark = pytest.mark.variant
 
@@ -85,13 +85,8 @@ def test_the_comment_of_two_sites_turns_the_relay_on(helm: Path, tmp_path: Path)
 @pytest.mark.parametrize("commit", ["51e7c603", "01aacb4d"])
 def test_earlier_values_give_the_same_nodes(helm: Path, commit: str, values: dict[str, Any], tmp_path: Path) -> None:
     """Those of 4.3.1-4 and 4.3.1-5, also with the release's defaults, which `helm upgrade --reuse-values` keeps."""
-    folder = CHART.relative_to(project_root())
-    archive = subprocess.run(["git", "archive", f"{commit}:{folder}"], cwd=project_root(), capture_output=True)
-    if archive.returncode:
-        pytest.skip(f"{commit} is not in the git history")
-    former, reused = tmp_path / "former", shutil.copytree(CHART, tmp_path / "reused")
-    former.mkdir()
-    subprocess.run(["tar", "-x", "-C", former], input=archive.stdout, check=True)
+    former = unpack(f"{commit}:{CHART.relative_to(project_root())}", tmp_path / "former")
+    reused = shutil.copytree(CHART, tmp_path / "reused")
     shutil.copy(CHART / "Chart.yaml", former)
     shutil.copy(former / "values.yaml", reused)
 

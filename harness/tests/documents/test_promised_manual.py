@@ -1,7 +1,6 @@
 """What the manual of 4.3.1-5 shows still exists, unless the changelog gives the upgrade step."""
 
 import re
-import subprocess
 
 import pytest
 import typer
@@ -9,6 +8,7 @@ import typer
 from harness.benchmark import campaign
 from harness.cli.app import app
 from harness.common.paths import project_root
+from harness.tests.support.history import unpack
 from harness.tests.support.markdown_pages import read
 
 COMMIT = "01aacb4d"
@@ -18,13 +18,7 @@ CHANGES = read("CHANGELOG.md").partition("\n## 4.3.1-5")[0]
 @pytest.fixture(scope="module")
 def then(tmp_path_factory):
     """The pages and campaigns of the release."""
-    command = ["git", "archive", COMMIT, "README.md", "docs", "campaigns", "harness/README.md"]
-    archive = subprocess.run(command, cwd=project_root(), capture_output=True)
-    if archive.returncode:
-        pytest.skip(f"{COMMIT} is not in the git history")
-    folder = tmp_path_factory.mktemp("manual")
-    subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
-    return folder
+    return unpack(COMMIT, tmp_path_factory.mktemp("manual"), "README.md", "docs", "campaigns", "harness/README.md")
 
 
 @pytest.fixture(scope="module")
