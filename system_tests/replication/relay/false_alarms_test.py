@@ -28,6 +28,7 @@ from system_tests.replication.relay.trials import (
 
 ALL = [1, 2, 3, 4]
 IN_SITE_A = [ALL, [2, 1, 3, 4]]  # The two leaders choose different relays, so 3 and 4 copy from each other.
+IN_SITE_B = [[3, 4, 1, 2], [4, 3, 1, 2]]
 IN_BOTH_SITES = [[3, 4, 1, 2], [1, 2, 3, 4]]
 HOLD_S = 10
 
@@ -74,6 +75,23 @@ class RelayFalseAlarms(RelayTest):
             figures = trials.finish()
             if is_strict:
                 trials.expect_no_fallback(*healthy, "restart of a1", "restart of a2")
+            return figures
+
+    @needs_networks
+    def test_records_of_the_next_leader_are_no_mismatch(self) -> dict[str, Any]:
+        """A relay that takes over writes other records at the offsets for which its mate still has references."""
+        with self.racks(self.cluster("a:2,b:2", ON, backend="netns"), outages.ALLOWED, shared=False) as kafka:
+            trials = Trials(self, kafka, "b", rate=200, properties={"retry.backoff.ms": "10"})
+            kafka.kafka.links.set_delay("a", "b", "20ms")
+            with trials.trial("cold start"):
+                self.topics(kafka).create("idle", IN_SITE_A + IN_SITE_B, **TWO_RACKS)  # keeps the fetchers running
+                trials.load("orders", IN_SITE_A)
+            with trials.trial("leader changes"):
+                for assignment in [IN_SITE_B, IN_SITE_A, IN_SITE_B[::-1], IN_SITE_A] * 3:
+                    _lead(kafka, assignment)
+                    trials.writers.wait_writable()
+            figures = trials.finish()
+            trials.expect_no_fallback("leader changes")
             return figures
 
     def _fill_from_disk(self, kafka: KafkaRacks) -> None:

@@ -55,8 +55,10 @@ class _Period:
 class Trials:
     """The load has acks=all, and every broker of `rack` has a replica of each of its partitions."""
 
-    def __init__(self, test: RackTest, kafka: KafkaRacks, rack: str) -> None:
-        self.writers = Writers(test, kafka, rate=_RATE)
+    def __init__(
+        self, test: RackTest, kafka: KafkaRacks, rack: str, properties: dict[str, str] | None = None, rate: int = _RATE
+    ) -> None:
+        self.writers = Writers(test, kafka, properties, rate)
         self.figures: dict[str, dict[str, Any]] = {}
         self._test, self._kafka = test, kafka
         self._rack = [broker.name for broker in kafka.plan.brokers if broker.rack == rack]

@@ -51,10 +51,14 @@ final class Logs implements AutoCloseable {
 
     /** Appends a batch of two records. The first has this many bytes, all of this value. */
     static void append(UnifiedLog log, int bytes, int value) throws IOException {
+        append(log, bytes, value, 0);
+    }
+
+    static void append(UnifiedLog log, int bytes, int value, int leaderEpoch) throws IOException {
         byte[] content = new byte[bytes];
         Arrays.fill(content, (byte) value);
         log.appendAsLeader(MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(1, content),
-            new SimpleRecord(1, new byte[1])), 0);
+            new SimpleRecord(1, new byte[1])), leaderEpoch);
     }
 
     static FetchResponseData.PartitionData read(UnifiedLog log, long offset, int maxBytes) throws IOException {

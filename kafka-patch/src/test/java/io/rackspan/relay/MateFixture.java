@@ -29,6 +29,7 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -63,6 +64,7 @@ abstract class MateFixture {
     boolean reportedSlow;
     long lagMs = 250;
     int partialBytes;
+    OptionalInt leaderEpoch = OptionalInt.of(0);
 
     private final class Fetcher implements FetcherClient, MateView {
         @Override
@@ -123,6 +125,11 @@ abstract class MateFixture {
         @Override
         public Uuid topicId(String topic) {
             return Logs.TOPIC;
+        }
+
+        @Override
+        public OptionalInt leaderEpoch(TopicPartition name, int leader) {
+            return leaderEpoch;
         }
 
         @Override

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -83,6 +84,27 @@ final class RelayClientTest extends MateFixture {
         assertFalse(offer().declines(new PartitionId(Logs.TOPIC, 1)));
         time.sleep(FailoverTimes.RELAY_PAUSE_MS);
         assertFalse(offer().declines(new PartitionId(Logs.TOPIC, 0)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10, 100, 100_000})
+    void recordsOfLaterLeaderAreNeitherAppendedNorReported(int relaysBytes) throws IOException {
+        Logs.append(leaderLogs.get(0), 100, 2);
+        Logs.append(relayLogs.get(0), relaysBytes, 3, 1);
+        offer();
+        assertEquals(List.of(1), copy());
+        assertEquals(Map.of(), fallbacks());
+        assertTrue(offer().declines(new PartitionId(Logs.TOPIC, 0)), "a damaged epoch must not stall the mate");
+    }
+
+    @Test
+    void otherBytesAreNotReportedAfterLeaderHasChanged() throws IOException {
+        Logs.append(leaderLogs.get(0), 100, 2);
+        Logs.append(relayLogs.get(0), 100, 3);
+        offer();
+        leaderEpoch = OptionalInt.empty();
+        assertEquals(List.of(1), copy());
+        assertEquals(Map.of(), fallbacks());
     }
 
     @Test

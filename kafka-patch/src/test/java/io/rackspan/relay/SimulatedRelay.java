@@ -20,6 +20,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -198,6 +199,12 @@ public final class SimulatedRelay {
         @Override
         public Uuid topicId(String topic) {
             return id.topicId();
+        }
+
+        /** The simulation counts all other bytes as a mismatch. */
+        @Override
+        public OptionalInt leaderEpoch(TopicPartition name, int leader) {
+            return OptionalInt.of(Integer.MAX_VALUE);
         }
 
         @Override

@@ -6,6 +6,7 @@ import kafka.server.ReplicaManager;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.metadata.LeaderAndIsr;
 
 import io.rackspan.common.Rule;
 import io.rackspan.config.EarlyRemovalConfigs;
@@ -14,6 +15,7 @@ import io.rackspan.metadata.RackRules;
 
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.OptionalInt;
 import java.util.Set;
 
 /** The view of a running broker. */
@@ -42,6 +44,12 @@ record BrokerView(ReplicaManager replicas) implements MateView {
     @Override
     public Uuid topicId(String topic) {
         return replicas.metadataCache().getTopicId(topic);
+    }
+
+    @Override
+    public OptionalInt leaderEpoch(TopicPartition name, int leader) {
+        return replicas.metadataCache().getLeaderAndIsr(name.topic(), name.partition()).stream()
+            .filter(state -> state.leader() == leader).mapToInt(LeaderAndIsr::leaderEpoch).findAny();
     }
 
     @Override

@@ -6,6 +6,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 import java.util.Collection;
+import java.util.OptionalInt;
 import java.util.Set;
 
 /** What a fetcher reads from its broker's settings and metadata. */
@@ -23,6 +24,9 @@ interface MateView {
     String rackOf(int broker);
 
     Uuid topicId(String topic);
+
+    /** The epoch in which that broker leads the partition, or nothing if it does not. */
+    OptionalInt leaderEpoch(TopicPartition name, int leader);
 
     /** The other unfenced brokers of this rack with a replica of one of these partitions that can be relayed. */
     Collection<Node> rackMates(Set<TopicPartition> partitions);

@@ -60,6 +60,18 @@ final class RecordBytes {
         set(target, joined.flip());
     }
 
+    /** True if one of these batches, which are in memory, has a higher leader epoch. The last may be incomplete. */
+    static boolean hasEpochAbove(FetchResponseData.PartitionData data, int epoch) {
+        ByteBuffer bytes = ((MemoryRecords) FetchResponse.recordsOrFail(data)).buffer();
+        for (long start = 0; start + Records.LOG_OVERHEAD + Integer.BYTES <= bytes.limit();) {
+            if (bytes.getInt((int) start + Records.LOG_OVERHEAD) > epoch) {
+                return true;
+            }
+            start += Records.LOG_OVERHEAD + Integer.toUnsignedLong(bytes.getInt((int) start + Records.SIZE_OFFSET));
+        }
+        return false;
+    }
+
     static void set(FetchResponseData.PartitionData data, ByteBuffer records) {
         data.setRecords(MemoryRecords.readableRecords(records.slice()));
     }

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -255,7 +256,12 @@ public final class RelayClient {
         RecordBytes.join(parts, copy);
         if (FetchResponse.recordsSize(copy) != reference.range().bytes() ||
             !new Digest(reference.range(), reference.checksum()).equals(Digest.of(copy))) {
-            decline(partition, Fallback.MISMATCH);
+            OptionalInt epoch = broker.leaderEpoch(partition.name, leader);
+            if (epoch.isPresent() && !RecordBytes.hasEpochAbove(copy, epoch.getAsInt())) {
+                decline(partition, Fallback.MISMATCH);
+            } else { // The relay follows a later leader, so this fetcher is about to lose the partition.
+                pause(partition);
+            }
             return 0;
         }
         partition.data.setRecords(copy.records());
@@ -280,8 +286,12 @@ public final class RelayClient {
         return now.sinceMs - first.sinceMs >= FailoverTimes.relayWaitMs(broker.lagMs());
     }
 
+    private long pause(Wanted partition) {
+        return declined.computeIfAbsent(partition.name, added -> new Pause()).begin(time.hiResClockMs());
+    }
+
     private void decline(Wanted partition, Fallback reason) {
-        long pauseMs = declined.computeIfAbsent(partition.name, added -> new Pause()).begin(time.hiResClockMs());
+        long pauseMs = pause(partition);
         meters.fallbacks(reason).mark();
         log.info("Falling back from relay {} to the leader for {} for {} ms ({}).", partition.reference.relay(),
             partition.name, pauseMs, reason.tag());

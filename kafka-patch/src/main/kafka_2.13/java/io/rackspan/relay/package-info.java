@@ -36,7 +36,9 @@
  *     own pauses do not count. Reason: replication continues as without a relay.</li>
  * <li>Other bytes than the leader's, or a batch that the relay lacks for 5 s, stop references for that partition only.
  *     Reason: replicas compact at different times, and one log can fail alone.</li>
- * <li>Such a fallback lasts at least 250 ms, and doubles up to 10 s while failures follow each other. Reason: a false
+ * <li>Other bytes are not reported if they are from a later leader, or if the mate knows of one. Reason: that leader
+ *     reuses the offsets of unacknowledged records, and the mate is about to fetch from it.</li>
+ * <li>Each fallback lasts at least 250 ms, and doubles up to 10 s while failures follow each other. Reason: a false
  *     alarm costs little traffic, and a broken relay little time.</li>
  * <li>The mate sends the leader a receipt every 50 ms while it waits. Reason: a hung relay must not take its mate out
  *     of the ISR.</li>
