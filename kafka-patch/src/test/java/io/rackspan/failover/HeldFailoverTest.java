@@ -57,7 +57,7 @@ final class HeldFailoverTest {
 
     private void exposeRecords() {
         leader.earlyTopics = CLICKS;
-        leader.exposed = Set.of(new TopicIdPartition(cluster.controller.topicId(), 0));
+        leader.exposed = Map.of(new TopicIdPartition(cluster.controller.topicId(), 0), List.of());
         cluster.run(500);
     }
 
@@ -150,7 +150,7 @@ final class HeldFailoverTest {
         cluster.lowSpace = List.of(new LowSpace(1, "/data", TimedBroker.directory(1), 1, 2, true));
         cluster.run(LONG_MS);
         assertNothingHappened();
-        leader.exposed = Set.of();
+        leader.exposed = Map.of();
         cluster.run(1500);
         assertEquals(List.of(2), cluster.elected);
         cluster.run(2000);
@@ -166,7 +166,7 @@ final class HeldFailoverTest {
         cluster.run(1000);
         assertTrue(cluster.failover.balance());
         assertNothingHappened();
-        leader.exposed = replicates ? Set.of() : leader.exposed;
+        leader.exposed = replicates ? Map.of() : leader.exposed;
         cluster.run(replicates ? 250 : 3000);
         assertFalse(cluster.failover.balance());
         assertEquals(List.of(2), cluster.elected);
@@ -179,7 +179,7 @@ final class HeldFailoverTest {
         leader.wantsShutDown = true;
         cluster.run(3500);
         assertNothingHappened();
-        leader.exposed = replicates ? Set.of() : leader.exposed;
+        leader.exposed = replicates ? Map.of() : leader.exposed;
         cluster.run(replicates ? 250 : 1000);
         assertEquals(List.of(2), cluster.elected);
     }
@@ -228,7 +228,7 @@ final class HeldFailoverTest {
         cluster.controller.reassign(0, List.of(2, 3));
         cluster.run(3500);
         assertNothingHappened();
-        leader.exposed = replicates ? Set.of() : leader.exposed;
+        leader.exposed = replicates ? Map.of() : leader.exposed;
         cluster.run(replicates ? 250 : 1000);
         assertEquals(List.of(2), cluster.elected);
         assertArrayEquals(new int[] {2, 3}, cluster.partition(0).replicas);
@@ -249,7 +249,7 @@ final class HeldFailoverTest {
         cluster.takeOver(FailoverSettings.DEFAULT);
         cluster.run(1000);
         assertNothingHappened();
-        leader.exposed = Set.of();
+        leader.exposed = Map.of();
         cluster.run(500);
         assertEquals(List.of(2), cluster.elected);
     }

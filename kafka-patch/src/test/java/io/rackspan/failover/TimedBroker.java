@@ -46,7 +46,8 @@ final class TimedBroker implements AutoCloseable {
     /** The topics with early writes; null for a build that does not report them. */
     List<String> earlyTopics = List.of();
     List<String> unanswered = List.of();
-    Set<TopicIdPartition> exposed = Set.of();
+    Map<TopicIdPartition, List<Integer>> exposed = Map.of();
+    boolean hasAnswers = true;
     boolean isUnclean;
     boolean wantsShutDown;
     AckAnswer answer = AckAnswer.NONE;
@@ -95,7 +96,8 @@ final class TimedBroker implements AutoCloseable {
         if (earlyTopics != null) {
             boolean promises =
                 answer.wantsPromise() || earlyTopics.isEmpty() && !ContactReport.in(heartbeat).settings().isOff();
-            new AckReport(time.milliseconds(), promises, exposed, earlyTopics, unanswered, isUnclean).into(heartbeat);
+            new AckReport(time.milliseconds(), promises, exposed, earlyTopics, unanswered, hasAnswers, isUnclean)
+                .into(heartbeat);
         }
         return heartbeat;
     }

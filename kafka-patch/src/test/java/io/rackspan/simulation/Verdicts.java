@@ -15,8 +15,8 @@ import io.rackspan.failover.ContactReport;
 import io.rackspan.failover.EarlyFencing;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 
@@ -80,7 +80,7 @@ final class Verdicts {
                 int ms = isAccused.test(other.id()) == isAccused.test(from.id()) ? 0 : silentMs;
                 return new ContactReport.Contact(other.id(), other.epoch(), ms, ms);
             }).toList()).into(heartbeat);
-        new AckReport(0, true, Set.of(), List.of(), List.of(), false).into(heartbeat);
+        new AckReport(0, true, Map.of(), List.of(), List.of(), false, false).into(heartbeat);
         return heartbeat;
     }
 }

@@ -7,8 +7,10 @@ import org.apache.kafka.server.common.TopicIdPartition;
 
 import io.rackspan.protocol.TaggedField;
 
+import java.io.DataInput;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * What a broker could lose if its leaders moved. An <em>early</em> write is one that succeeds before it is replicated.
@@ -16,40 +18,46 @@ import java.util.Set;
  *
  * @param sequence   grows with each heartbeat of the process, so that a delayed one cannot renew a promise
  * @param promises   true if the broker acknowledges no write early until a later report has its {@link AckAnswer}
- * @param exposed    with a promise, the partitions that have early writes above the high watermark
+ * @param exposed    with a promise, the partitions that have early writes above the high watermark, each with the
+ *                   in-sync replicas that lack an acknowledged one
  * @param topics     the topics with such or with recent early writes, up to {@link #MAX_TOPICS}
  * @param unanswered those of them with recent writes with acks=0, up to the same number
+ * @param hasAnswers false if all those writes had acks=0, so that none was acknowledged
  * @param isUnclean  the broker's own default of unclean.leader.election.enable
  */
-public record AckReport(long sequence, boolean promises, Set<TopicIdPartition> exposed, List<String> topics,
-                        List<String> unanswered, boolean isUnclean) {
+public record AckReport(long sequence, boolean promises, Map<TopicIdPartition, List<Integer>> exposed,
+                        List<String> topics, List<String> unanswered, boolean hasAnswers, boolean isUnclean) {
 
     public static final int MAX_TOPICS = 10;
 
     /** Stands for a heartbeat without the field, which promises nothing. */
-    public static final AckReport NONE = new AckReport(-1, false, Set.of(), List.of(), List.of(), false);
+    public static final AckReport NONE = new AckReport(-1, false, Map.of(), List.of(), List.of(), false, false);
 
     private static final TaggedField FIELD = new TaggedField(10_050);
 
     public static AckReport in(BrokerHeartbeatRequestData heartbeat) {
         return FIELD.read(heartbeat, NONE, in -> new AckReport(in.readLong(), in.readBoolean(),
-            Set.copyOf(TaggedField.readList(in, each ->
-                new TopicIdPartition(new Uuid(each.readLong(), each.readLong()), each.readInt()))),
+            TaggedField.readList(in, each -> Map.entry(
+                new TopicIdPartition(new Uuid(each.readLong(), each.readLong()), each.readInt()),
+                TaggedField.readList(each, DataInput::readInt))).stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, (first, repeated) -> first)),
             TaggedField.readList(in, each -> each.readUTF()), TaggedField.readList(in, each -> each.readUTF()),
-            in.readBoolean()));
+            in.readBoolean(), in.readBoolean()));
     }
 
     public void into(BrokerHeartbeatRequestData heartbeat) {
         FIELD.write(heartbeat, this, (report, out) -> {
             out.writeLong(sequence);
             out.writeBoolean(promises);
-            TaggedField.writeList(out, List.copyOf(exposed), (id, to) -> {
+            TaggedField.writeList(out, List.copyOf(exposed.keySet()), (id, to) -> {
                 to.writeLong(id.topicId().getMostSignificantBits());
                 to.writeLong(id.topicId().getLeastSignificantBits());
                 to.writeInt(id.partitionId());
+                TaggedField.writeList(to, exposed.get(id), (replica, list) -> list.writeInt(replica));
             });
             TaggedField.writeList(out, topics, (topic, to) -> to.writeUTF(topic));
             TaggedField.writeList(out, unanswered, (topic, to) -> to.writeUTF(topic));
+            out.writeBoolean(hasAnswers);
             out.writeBoolean(isUnclean);
         });
     }
@@ -61,7 +69,13 @@ public record AckReport(long sequence, boolean promises, Set<TopicIdPartition> e
 
     /** True if a move of this leader loses no acknowledged record. */
     public boolean allowsMove(TopicIdPartition partition) {
-        return promises && !exposed.contains(partition);
+        return promises && !exposed.containsKey(partition);
+    }
+
+    /** True if this in-sync replica may lack a record that the broker has acknowledged, or will acknowledge. */
+    public boolean mayLack(int replica, String topic, TopicIdPartition partition) {
+        return promises ? exposed.getOrDefault(partition, List.of()).contains(replica)
+            : hasAnswers && (topics.contains(topic) || topics.size() >= MAX_TOPICS);
     }
 
     /** True if any topic may have writes with acks=0, because the report has no room for more. */

@@ -21,7 +21,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -167,6 +166,32 @@ final class EarlyAcksTest extends StalledFollowerTest {
         assertEquals(Errors.NONE, error(first));
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, -2})
+    void replicaLacksOnlyAcknowledgedRecords(int mode) {
+        broker.produce(mode);
+        report();
+        answer(0, true);
+        fetch(2);
+        assertEquals(List.of(mode == 0 ? List.of() : List.of(3)), List.copyOf(report().exposed().values()));
+        fetch(3);
+        broker.produce(mode);
+        assertTrue(report().exposed().values().stream().allMatch(List::isEmpty));
+    }
+
+    @Test
+    void firstWriteIsReportedAtOnceWithoutEarlyFailover() {
+        settings = FailoverSettings.OFF;
+        report();
+        for (int mode : List.of(0, 1)) {
+            broker.produce(mode);
+            broker.produce(mode);
+            assertEquals(mode == 1, report().hasAnswers());
+            broker.produce(mode);
+            assertEquals(mode + 1, hurried);
+        }
+    }
+
     @Test
     void requestedPromiseNamesUnreplicatedPartitionsAndStopsEarlyAcknowledgements() {
         broker.produce(1);
@@ -179,7 +204,7 @@ final class EarlyAcksTest extends StalledFollowerTest {
         broker.fetch(3, broker.logEnd() - 1);
         AckReport report = report();
         assertTrue(report.promises());
-        assertEquals(Set.of(), report.exposed());
+        assertEquals(Map.of(), report.exposed());
         assertFalse(report.allowsFailover());
         answer(0, false);
         assertFalse(next.isDone());

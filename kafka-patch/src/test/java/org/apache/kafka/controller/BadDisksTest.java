@@ -18,7 +18,6 @@ import org.junit.jupiter.api.Test;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -65,7 +64,7 @@ final class BadDisksTest {
                 int id = healthy.brokerId();
                 BrokerHeartbeatRequestData heartbeat = healthy.duplicate();
                 new ContactReport(FailoverSettings.DEFAULT, List.of()).into(heartbeat);
-                new AckReport(0, true, Set.of(), List.of(), List.of(), false).into(heartbeat);
+                new AckReport(0, true, Map.of(), List.of(), List.of(), false, false).into(heartbeat);
                 isStopped |= failover.review(BadDirectory.into(heartbeat,
                     id <= brokers ? List.of(new BadDirectory(id, "/data", 60_000)) : List.of()));
             }

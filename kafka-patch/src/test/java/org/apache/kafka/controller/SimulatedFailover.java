@@ -3,8 +3,11 @@ package org.apache.kafka.controller;
 
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.message.BrokerHeartbeatRequestData;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.ElectLeadersResponseData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsResponseData;
 import org.apache.kafka.common.metadata.RegisterControllerRecord;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.LogContext;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.timeline.SnapshotRegistry;
@@ -19,6 +22,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /** The {@link EarlyFailover} of a {@link SimulatedController}, which lasts until the next controller takes over. */
@@ -54,6 +58,17 @@ public final class SimulatedFailover {
         SimulatedManagers managers = controller.managers;
         controller.commit(new RequestedElections(managers.replication(), managers.features(), failover::electAcrossCuts)
             .attempt(SimulatedRequests.elect(index, ElectionType.PREFERRED), true));
+    }
+
+    /** The same with the controller's wait for early writes, which is over at once. Returns the result. */
+    public Errors electPreferredInNoTime(int index) {
+        SimulatedManagers managers = controller.managers;
+        ElectLeadersRequestData request = SimulatedRequests.elect(index, ElectionType.PREFERRED).setTimeoutMs(0);
+        ElectLeadersResponseData response =
+            new RequestedElections(managers.replication(), managers.features(), failover::electAcrossCuts)
+                .elect(request, failover.planned().before(request,
+                    attempt -> CompletableFuture.completedFuture(controller.commit(attempt.get())))).join();
+        return Errors.forCode(response.replicaElectionResults().get(0).partitionResult().get(0).errorCode());
     }
 
     /** Precedes the controller's processing of a heartbeat. */

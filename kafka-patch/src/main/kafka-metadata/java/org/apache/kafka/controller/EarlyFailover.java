@@ -62,7 +62,8 @@ final class EarlyFailover {
         this.disks = new DiskReports(time);
         this.budget = new SearchBudget(time);
         this.promises = promises;
-        this.planned = new PlannedElections(managers.partitions, this::holds, time);
+        this.planned = new PlannedElections(managers.partitions, this::holds,
+            () -> observe(time.hiResClockMs()), time);
     }
 
     RecordedPromises promises() {

@@ -159,6 +159,11 @@ final class FailoverHolds {
         return report(leader).allowsMove(partition);
     }
 
+    /** See {@link AckReport#mayLack}. */
+    boolean mayLack(int replica, int leader, TopicIdPartition partition) {
+        return report(leader).mayLack(replica, managers.partitions().getTopic(partition.topicId()).name(), partition);
+    }
+
     /** Adds the {@link HeldFailover} to a response, and returns it. */
     <T extends Message> T into(T response) {
         List<HeldFailover.Broker> held = current().stream().filter(each -> each.getValue().isHeld())

@@ -34,11 +34,9 @@ final class ReassignedLeaders {
 
     /** Call it when nothing else delays the end, because the leader's writes wait for replication from then on. */
     private boolean mayLeave(TopicIdPartition id) {
-        int leader = partition(id).leader;
         long nowMs = time.hiResClockMs();
-        return !failover.holds().hasEarlyWrites(leader)
-            || nowMs - waitingSinceMs.computeIfAbsent(id, key -> nowMs) >= PlannedElections.WAIT_MS
-            || failover.holds().prepareMove(leader, id);
+        return !failover.holds().hasEarlyWrites(partition(id).leader)
+            || failover.planned().mayLeave(List.of(id), nowMs - waitingSinceMs.computeIfAbsent(id, key -> nowMs));
     }
 
     /** Follows a broker's heartbeat. */

@@ -170,7 +170,7 @@ final class RequestedElections {
         return request.electionType() == ElectionType.PREFERRED.value;
     }
 
-    private static Map<TopicPartition, PartitionResult> results(ElectLeadersResponseData response) {
+    static Map<TopicPartition, PartitionResult> results(ElectLeadersResponseData response) {
         Map<TopicPartition, PartitionResult> results = new HashMap<>();
         response.replicaElectionResults().forEach(topic -> topic.partitionResult().forEach(result ->
             results.put(new TopicPartition(topic.topic(), result.partitionId()), result)));

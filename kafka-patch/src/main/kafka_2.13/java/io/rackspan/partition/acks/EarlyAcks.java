@@ -25,6 +25,7 @@ import io.rackspan.failover.AckReport;
 import io.rackspan.failover.ContactReport;
 import io.rackspan.metadata.RackRules;
 
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -35,7 +36,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 import scala.Option;
 import scala.Tuple2;
@@ -82,6 +82,8 @@ public final class EarlyAcks implements MetadataPublisher {
 
     private static final class Written {
         private long end;
+        private long acknowledgedEnd;
+        private boolean isAnswered;
         private long untilMs = Long.MIN_VALUE;
         private long unansweredUntilMs = Long.MIN_VALUE;
     }
@@ -99,7 +101,9 @@ public final class EarlyAcks implements MetadataPublisher {
     /** True if the last heartbeat had the promise. */
     private boolean hasPromised;
     private boolean isAsked;
-    private boolean isHurried;
+    /** What the last heartbeat has denied. The controller would move leaders at once, so it must learn of a change. */
+    private boolean hasDeniedWrites;
+    private boolean hasDeniedAnswers;
     private boolean isScheduled;
 
     public EarlyAcks(Host host, Scheduler scheduler, Time time) {
@@ -156,12 +160,16 @@ public final class EarlyAcks implements MetadataPublisher {
         Written known = written.computeIfAbsent(partition, key -> new Written());
         known.end = Math.max(known.end, end);
         long nowMs = time.hiResClockMs();
-        if (!isAnswered) {
+        if (isAnswered) {
+            known.isAnswered = true;
+            known.acknowledgedEnd = Math.max(known.acknowledgedEnd, end);
+        } else {
             known.unansweredUntilMs = nowMs + UNACKNOWLEDGED_MEMORY_MS;
         }
         known.untilMs = Math.max(known.unansweredUntilMs, nowMs + MEMORY_MS);
-        if (hasPromised && !isAsked && !isHurried) {
-            isHurried = true;
+        if (isAnswered ? hasDeniedAnswers : hasDeniedWrites) {
+            hasDeniedWrites = false;
+            hasDeniedAnswers &= !isAnswered;
             host.heartbeatNow.run();
         }
     }
@@ -175,13 +183,15 @@ public final class EarlyAcks implements MetadataPublisher {
         written.entrySet().removeIf(each -> nowMs >= each.getValue().untilMs && !isExposed(each));
         boolean reports = Rule.EARLY_FAILOVER.isAvailable(RackRules.orNone(host.rules.get()).level());
         hasPromised = reports && (isAsked || written.isEmpty() && !ContactReport.in(heartbeat).settings().isOff());
-        isHurried = false;
+        hasDeniedWrites = reports && written.isEmpty();
+        hasDeniedAnswers = reports && written.values().stream().noneMatch(each -> each.isAnswered);
         if (hasPromised) {
             requiredOffset = NEVER;
         }
         if (reports) {
-            new AckReport(sequence++, hasPromised, hasPromised ? exposed() : Set.of(), topics(any -> true),
-                topics(each -> nowMs < each.unansweredUntilMs), host.isUnclean.getAsBoolean()).into(heartbeat);
+            new AckReport(sequence++, hasPromised, hasPromised ? exposed() : Map.of(), topics(any -> true),
+                topics(each -> nowMs < each.unansweredUntilMs), !hasDeniedAnswers, host.isUnclean.getAsBoolean())
+                .into(heartbeat);
         }
     }
 
@@ -190,15 +200,26 @@ public final class EarlyAcks implements MetadataPublisher {
             .map(each -> each.getKey().topic()).distinct().limit(AckReport.MAX_TOPICS).sorted().toList();
     }
 
-    private Set<org.apache.kafka.server.common.TopicIdPartition> exposed() {
-        return written.entrySet().stream().filter(EarlyAcks::isExposed).map(Map.Entry::getKey)
-            .filter(partition -> partition.topicId().isDefined())
-            .map(partition -> new org.apache.kafka.server.common.TopicIdPartition(partition.topicId().get(),
-                partition.partitionId())).collect(Collectors.toSet());
+    private Map<org.apache.kafka.server.common.TopicIdPartition, List<Integer>> exposed() {
+        Map<org.apache.kafka.server.common.TopicIdPartition, List<Integer>> exposed = new HashMap<>();
+        written.entrySet().stream().filter(each -> isExposed(each) && each.getKey().topicId().isDefined())
+            .forEach(each -> exposed.put(new org.apache.kafka.server.common.TopicIdPartition(
+                each.getKey().topicId().get(), each.getKey().partitionId()),
+                lacking(each.getKey(), each.getValue().acknowledgedEnd)));
+        return exposed;
     }
 
     private static boolean isExposed(Map.Entry<Partition, Written> entry) {
         return entry.getKey().isLeader() && isAboveHighWatermark(entry.getKey(), entry.getValue().end);
+    }
+
+    /** The in-sync followers that lack a record before this offset. */
+    private static List<Integer> lacking(Partition partition, long end) {
+        Option<UnifiedLog> log = partition.log();
+        long needed = log.isEmpty() ? 0 : Math.min(end, log.get().logEndOffset());
+        return !isAboveHighWatermark(partition, end) ? List.of() : partition.partitionState().maximalIsr().stream()
+            .filter(id -> partition.getReplica(id).exists(replica -> replica.stateSnapshot().logEndOffset() < needed))
+            .sorted().toList();
     }
 
     /** The log may have been truncated since the write. */
