@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.rackspan.relay;
 
+import org.apache.kafka.common.record.internal.FileRecords;
+import org.apache.kafka.common.record.internal.Records;
 import org.apache.kafka.common.requests.FetchRequest;
 
 import io.rackspan.config.FailoverTimes;
@@ -11,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -95,6 +98,17 @@ final class RelayClientTest extends MateFixture {
         assertEquals(List.of(1), copy());
         assertEquals(Map.of(), fallbacks());
         assertTrue(offer().declines(new PartitionId(Logs.TOPIC, 0)), "a damaged epoch must not stall the mate");
+    }
+
+    @Test
+    void bytesBehindZeroedHeaderAreNotTakenForLaterEpoch() throws IOException {
+        Logs.append(leaderLogs.get(0), 100, 2);
+        Logs.append(relayLogs.get(0), 100, 2);
+        FileRecords file = relayLogs.get(0).activeSegment().log();
+        file.channel().write(ByteBuffer.allocate(Records.HEADER_SIZE_UP_TO_MAGIC), file.sizeInBytes() / 2);
+        offer();
+        assertEquals(List.of(1), copy());
+        assertEquals(Map.of(Fallback.MISMATCH, 1L), fallbacks());
     }
 
     @Test

@@ -4,6 +4,7 @@ package io.rackspan.relay;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.record.internal.FileRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.Records;
 import org.apache.kafka.common.requests.FetchResponse;
 
@@ -60,14 +61,18 @@ final class RecordBytes {
         set(target, joined.flip());
     }
 
-    /** True if one of these batches, which are in memory, has a higher leader epoch. The last may be incomplete. */
+    /**
+     * True if one of these batches, which are in memory, has a higher leader epoch. The last may be incomplete, and a
+     * damaged header ends the search.
+     */
     static boolean hasEpochAbove(FetchResponseData.PartitionData data, int epoch) {
         ByteBuffer bytes = ((MemoryRecords) FetchResponse.recordsOrFail(data)).buffer();
-        for (long start = 0; start + Records.LOG_OVERHEAD + Integer.BYTES <= bytes.limit();) {
-            if (bytes.getInt((int) start + Records.LOG_OVERHEAD) > epoch) {
+        while (bytes.limit() > Records.MAGIC_OFFSET && bytes.get(Records.MAGIC_OFFSET) == RecordBatch.MAGIC_VALUE_V2) {
+            long size = Records.LOG_OVERHEAD + Integer.toUnsignedLong(bytes.getInt(Records.SIZE_OFFSET));
+            if (bytes.getInt(Records.LOG_OVERHEAD) > epoch) {
                 return true;
             }
-            start += Records.LOG_OVERHEAD + Integer.toUnsignedLong(bytes.getInt((int) start + Records.SIZE_OFFSET));
+            bytes = bytes.position((int) Math.min(size, bytes.limit())).slice();
         }
         return false;
     }
