@@ -102,10 +102,12 @@ final class RelayClientTest extends MateFixture {
 
     @Test
     void bytesBehindZeroedHeaderAreNotTakenForLaterEpoch() throws IOException {
-        Logs.append(leaderLogs.get(0), 100, 2);
-        Logs.append(relayLogs.get(0), 100, 2);
+        for (int batch = 1; batch < 4; batch++) { // The relay itself would notice damage next to the first batch.
+            Logs.append(leaderLogs.get(0), 100, 2);
+            Logs.append(relayLogs.get(0), 100, 2);
+        }
         FileRecords file = relayLogs.get(0).activeSegment().log();
-        file.channel().write(ByteBuffer.allocate(Records.HEADER_SIZE_UP_TO_MAGIC), file.sizeInBytes() / 2);
+        file.channel().write(ByteBuffer.allocate(Records.HEADER_SIZE_UP_TO_MAGIC), file.sizeInBytes() / 4 * 3);
         offer();
         assertEquals(List.of(1), copy());
         assertEquals(Map.of(Fallback.MISMATCH, 1L), fallbacks());
