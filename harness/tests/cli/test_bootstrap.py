@@ -57,11 +57,11 @@ def test_what_is_missing_is_named_exactly(bare: Path) -> None:
     done = _run(bare)
     assert done.returncode == Exit.ENVIRONMENT
     first, second = done.stderr.splitlines()
-    assert first.startswith("missing on this machine: gcc ")
+    assert first.startswith("missing on this machine: g++ ")
     named = [package for package in first.split()[5:] if package != "libzmq3-dev"]
     assert named == [p for need in BUILD for p in need.packages if p in named]  # what a build needs, by one message
     assert "gradle" in named and "git" in named
-    assert second.startswith("install them (Debian, Ubuntu: sudo apt-get install gcc ")
+    assert second.startswith("install them (Debian, Ubuntu: sudo apt-get install g++ ")
 
 
 def test_a_missing_or_old_python_is_named(bare: Path) -> None:
