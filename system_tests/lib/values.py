@@ -1,4 +1,4 @@
-"""Small text records in partition 0 of a topic, for tests that compare whole logs."""
+"""Small text records in partition 0 of a topic, for tests that compare whole logs, and filler records."""
 
 import shlex
 
@@ -27,6 +27,19 @@ def write(
     producer.flush(SECONDS)
     assert errors == [None] * count, f"{topic}: {errors}"
     return values
+
+
+def fill(kafka: KafkaRacks, topic: str, count: int, size: int, partitions: int = 1, *, acks: str = "all") -> int:
+    """Writes records of one batch each, and returns their size. Every second one has the same key."""
+    errors: list[KafkaError | None] = []
+    settings = {"acks": acks, "enable.idempotence": acks == "all", "batch.num.messages": 1}
+    producer = Producer({"bootstrap.servers": kafka.bootstrap, "log_level": 0, **settings})
+    for number in range(count):
+        key = f"{number if number % 2 else 0:06}"
+        producer.produce(topic, bytes(size), key, number % partitions, on_delivery=lambda e, _: errors.append(e))
+    producer.flush(SECONDS)
+    assert errors == [None] * count, f"{topic}: {len(errors)} of {count} responses, errors: {set(errors)}"
+    return count * size
 
 
 def read(kafka: KafkaRacks, topic: str) -> list[str]:

@@ -8,7 +8,7 @@ from harness.faults.network import cut, slowed
 from harness.faults.process import nodes_down
 from system_tests.lib import acks, expect, values
 from system_tests.lib.base import RackTest
-from system_tests.lib.controllers import wait_warning
+from system_tests.lib.controllers import ask, wait_warning
 from system_tests.lib.electable_set import is_led
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import SECONDS, TWO_RACKS
@@ -73,8 +73,9 @@ class HeldFailover(RackTest):
             for _ in range(2):  # The second producer waits for the Complete record of the first.
                 begun(kafka, "job", "orders").commit_transaction(SECONDS)
             values.write(kafka, "orders", "early", 1, acks="1")
-            text = wait_warning(kafka, "status", HELD, "orders", 0)["text"]
-            assert TRANSACTION_LOG not in text, text
+            wait_warning(kafka, "status", HELD, "orders", 0)
+            texts = [each["text"] for each in ask(kafka, "status")[1]["warnings"] if each["kind"] == HELD]
+            assert len(texts) == 1 and TRANSACTION_LOG not in texts[0], texts
 
     def test_a_follower_stays_in_sync_if_only_the_controller_allows_unclean_elections(self) -> None:
         """Neither its leader nor the controller removes it early."""

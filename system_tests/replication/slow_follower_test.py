@@ -1,16 +1,13 @@
-"""Planned moves of a leader keep the records that it has acknowledged with acks=1, however far its follower lags."""
+"""Planned moves of a leader wait until a slow in-sync follower has the records that were acknowledged with acks=1."""
 
 from collections.abc import Callable
 from functools import partial
 
-from confluent_kafka import KafkaError, Producer
-
 from harness.admin.reassignment import lead, reassign
 from harness.common.wait import wait_for
-from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.faults.network import bandwidth_limited
 from harness.recording.segments import end_offset
-from system_tests.lib import expect
+from system_tests.lib import expect, values
 from system_tests.lib.base import RackTest
 from system_tests.lib.electable_set import is_led
 from system_tests.lib.networks import needs_networks
@@ -40,20 +37,10 @@ class SlowFollower(RackTest):
             for topic, move in moves.items():
                 self.topics(kafka).create(topic, [[1, 2]], min_insync_replicas=1, min_insync_racks=1)
                 with bandwidth_limited(cluster, "b1", BANDWIDTH, events=self.run):
-                    _write(kafka, topic)
+                    values.write(kafka, topic, "first", 1, acks="1")  # This write waits for the controller.
+                    values.fill(kafka, topic, RECORDS - 1, BYTES, acks="1")
                     assert end_offset(kafka.broker(2), topic) < RECORDS / 2, "the follower does not lag"
                     move()
                 wait_for(f"broker 2 to lead {topic}", partial(is_led, kafka, topic, 2), SECONDS)
                 kept[topic] = end_offset(kafka.broker(2), topic)
             assert kept == dict.fromkeys(moves, RECORDS), f"of {RECORDS} records, the moves have kept {kept}"
-
-
-def _write(kafka: KafkaRacks, topic: str) -> None:
-    errors: list[KafkaError | None] = []
-    producer = Producer({"bootstrap.servers": kafka.bootstrap, "acks": 1, "batch.num.messages": 1, "log_level": 0})
-    producer.produce(topic, b"", on_delivery=lambda error, _: errors.append(error))
-    producer.flush(SECONDS)  # The first write waits for the controller.
-    for _ in range(RECORDS - 1):
-        producer.produce(topic, bytes(BYTES), on_delivery=lambda error, _: errors.append(error))
-    producer.flush(SECONDS)
-    assert errors == [None] * RECORDS, f"{topic}: {len(errors)} of {RECORDS} responses, errors: {set(errors)}"

@@ -12,9 +12,10 @@ from harness.recording.log_errors import Allowed
 from system_tests.lib import outages
 from system_tests.lib.outages import SECONDS, TWO_RACKS
 from system_tests.lib.tiered import tiered_settings
+from system_tests.lib.values import fill
 from system_tests.recovery.disks.damage import DAMAGES, RECORD_BYTES, RECORDS, SEGMENT_BYTES
 from system_tests.replication.relay import meters
-from system_tests.replication.relay.trials import ON, RelayTest, Trials, log_bytes, wait_equal, write
+from system_tests.replication.relay.trials import ON, RelayTest, Trials, log_bytes, wait_equal
 
 LEADER, RELAY, MATE = 1, 2, 3
 OLD, NEW = [LEADER, RELAY], [LEADER, RELAY, MATE]
@@ -51,7 +52,7 @@ class BadRelayLogs(RelayTest):
 
     def _fill(self, kafka: KafkaRacks, topic: str, **settings: object) -> int:
         self.topics(kafka).create(topic, [OLD], segment_bytes=SEGMENT_BYTES, **TWO_RACKS, **settings)
-        return write(kafka, topic, RECORDS, RECORD_BYTES)
+        return fill(kafka, topic, RECORDS, RECORD_BYTES)
 
     def _damaged(self, kafka: KafkaRacks, trials: Trials) -> None:
         """The relay does not notice its damage, so it stays in the ISR and the leader refers to it."""

@@ -14,6 +14,7 @@ from harness.faults.process import nodes_down
 from system_tests.lib import outages
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import SECONDS, TWO_RACKS
+from system_tests.lib.values import fill
 from system_tests.replication.relay import meters
 from system_tests.replication.relay.trials import (
     DEFAULT_LIMITS,
@@ -23,7 +24,6 @@ from system_tests.replication.relay.trials import (
     Trials,
     segment_files,
     wait_out_of_sync,
-    write,
 )
 
 ALL = [1, 2, 3, 4]
@@ -52,7 +52,7 @@ class RelayFalseAlarms(RelayTest):
                 topics.create("bulk", IN_SITE_A, **TWO_RACKS)
                 pause(HOLD_S)
             with trials.trial("saturated link", starved), bandwidth_limited(cluster, "a1", "4mbit", events=self.run):
-                write(kafka, "bulk", 8, 250_000)
+                fill(kafka, "bulk", 8, 250_000)
             with trials.trial("lossy link", starved), delay(cluster, "a", "b", "20ms", loss="2%", events=self.run):
                 pause(HOLD_S)
             with trials.trial("large cold read", starved):
@@ -97,7 +97,7 @@ class RelayFalseAlarms(RelayTest):
     def _fill_from_disk(self, kafka: KafkaRacks) -> None:
         """A new replica copies a log that neither its leader nor its relay has in the page cache."""
         self.topics(kafka).create("cold", [[1, 4]], segment_bytes=16 << 20, **TWO_RACKS)
-        size = write(kafka, "cold", 60, 900_000)
+        size = fill(kafka, "cold", 60, 900_000)
         for broker in (1, 4):
             _evict(kafka.broker(broker), "cold-0")
         before = meters.traffic(kafka.broker(3))

@@ -8,6 +8,7 @@ from harness.faults.process import nodes_down
 from system_tests.lib import outages
 from system_tests.lib.networks import needs_networks
 from system_tests.lib.outages import SECONDS, TWO_RACKS
+from system_tests.lib.values import fill
 from system_tests.replication.relay import meters
 from system_tests.replication.relay.trials import (
     DEFAULT_LIMITS,
@@ -17,7 +18,6 @@ from system_tests.replication.relay.trials import (
     Trials,
     set_defaults,
     wait_out_of_sync,
-    write,
 )
 
 OFF = {ENABLE: "false"}
@@ -71,7 +71,7 @@ class RelaySwitch(RelayTest):
 
         def probe() -> bool | Pending:
             metered, routed = meters.traffic(*site), meters.entered(kafka, "b")
-            produced = write(kafka, "bulk", 20, 100_000, len(ASSIGNMENT))
+            produced = fill(kafka, "bulk", 20, 100_000, len(ASSIGNMENT))
             counts = (meters.entered(kafka, "b") - routed, (meters.traffic(*site) - metered).crossed)
             ratios = [round(count / produced, 3) for count in counts]
             self.logger.info(f"bytes that crossed for each byte produced, by router and meters: {ratios}")

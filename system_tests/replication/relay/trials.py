@@ -8,8 +8,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from confluent_kafka import KafkaError, Producer
-
 from harness.backends.host import Process
 from harness.cluster.dynamic_defaults import ensure_defaults
 from harness.cluster.node import KafkaNode
@@ -141,19 +139,6 @@ def set_defaults(kafka: KafkaRacks, settings: dict[str, str]) -> None:
 def wait_out_of_sync(kafka: KafkaRacks, broker: int) -> None:
     """Waits until a broker is in no ISR. Raises WaitTimeout."""
     wait_for(f"broker {broker} to leave", lambda: not kafka.kafka.view().replicas_of(broker)[0], SECONDS, every=0.5)
-
-
-def write(kafka: KafkaRacks, topic: str, count: int, size: int, partitions: int = 1) -> int:
-    """Writes records of one batch each with acks=all, and returns their size. Every second one has the same key."""
-    errors: list[KafkaError | None] = []
-    settings = {"bootstrap.servers": kafka.bootstrap, "enable.idempotence": True, "batch.num.messages": 1}
-    producer = Producer({**settings, "log_level": 0})
-    for number in range(count):
-        key = f"{number if number % 2 else 0:06}"
-        producer.produce(topic, bytes(size), key, number % partitions, on_delivery=lambda e, _: errors.append(e))
-    producer.flush(SECONDS)
-    assert errors == [None] * count, f"{topic}: {len(errors)} of {count} responses, errors: {set(errors)}"
-    return count * size
 
 
 def segment_files(broker: KafkaNode, log: str) -> list[Path]:

@@ -16,8 +16,9 @@ from system_tests.lib.mounted_disks import set_log_dirs
 from system_tests.lib.new_disks import format_directory
 from system_tests.lib.outages import SECONDS, TWO_RACKS
 from system_tests.lib.transactions import Transactions
+from system_tests.lib.values import fill
 from system_tests.replication.relay import meters
-from system_tests.replication.relay.trials import ON, SECOND_DIRECTORY, RelayTest, Trials, wait_out_of_sync, write
+from system_tests.replication.relay.trials import ON, SECOND_DIRECTORY, RelayTest, Trials, wait_out_of_sync
 
 ALL = [1, 2, 3, 4]
 PARTITIONS = 3
@@ -76,7 +77,7 @@ class RelayWorkloads(RelayTest):
         """A new replica copies from its own rack, and no faster than the throttle of that side allows."""
         topics, topic, rate = self.topics(kafka), f"{side}-throttled", f"{side}.replication.throttled.rate"
         topics.create(topic, [[1, relay]], **{f"{side}_replication_throttled_replicas": "*"}, **TWO_RACKS)
-        size = write(kafka, topic, 50, 50_000)
+        size = fill(kafka, topic, 50, 50_000)
         topics.set_broker(throttled, rate, RATE)
         before, start = meters.traffic(kafka.broker(new)), time.monotonic()
         reassign(kafka.kafka, topic, {0: [1, relay, new]})
