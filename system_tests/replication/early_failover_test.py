@@ -72,7 +72,7 @@ class EarlyFailover(RackTest):
                 wait_for(f"{topic} to be in rack a only", partial(is_in_rack_a, kafka, topic), SECONDS)
                 assert is_led(kafka, topic, 1) is True
             status = operate(kafka, "kafka-racks.sh", "status", "--controller-racks", "101=q").out
-            assert "discards what they have accepted with acks=1" in status, status
+            assert "accepted with acks=1 since the cut then waits for them" in status, status
             printed.run(kafka.node("b1"), status, "ok-to-stop --rack a")
             with nodes_down(kafka.kafka, "rack:a", how="stop", events=self.run):
                 self.wait_acknowledged(producers)

@@ -162,12 +162,13 @@ final class HeldFailoverTest {
     void balancingWaitsForEarlyWritesForALimitedTime(boolean replicates) {
         exposeRecords();
         cluster.controller.reassign(0, List.of(2, 1, 3));
-        assertTrue(cluster.failover.balance());
-        cluster.run(1000);
-        assertTrue(cluster.failover.balance());
+        for (int step = 0; step < 7; step++) {
+            assertTrue(cluster.failover.balance());
+            cluster.run(500);
+        }
         assertNothingHappened();
         leader.exposed = replicates ? Map.of() : leader.exposed;
-        cluster.run(replicates ? 250 : 3000);
+        cluster.run(replicates ? 250 : 500);
         assertFalse(cluster.failover.balance());
         assertEquals(List.of(2), cluster.elected);
     }

@@ -5,6 +5,9 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.controller.SimulatedController;
 import org.apache.kafka.server.common.TopicIdPartition;
 
+import io.rackspan.config.FailoverSettings;
+import io.rackspan.protocol.Electable;
+
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -17,6 +20,7 @@ import java.util.Map;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 /** Broker 1 leads two partitions. The in-sync replicas of the first lack records that were acknowledged early. */
 final class LackingReplicaTest {
@@ -70,10 +74,52 @@ final class LackingReplicaTest {
 
     @ParameterizedTest
     @EnumSource
-    void onlyARequestedMoveCrossesACutLink(Move move) {
+    void onlyAForcedDrainCrossesACutLink(Move move) {
         cluster.cut(List.of(1), List.of(2, 3));
+        cluster.controller.setClusterDefault(DrainMark.PREFIX + 1, "true");
+        cluster.controller.setClusterDefault(DrainMark.PREFIX + 2, DrainMark.FORCED);
+        attempt(move, 8);
+        assertEquals(List.of(), cluster.elected);
+        cluster.controller.setClusterDefault(DrainMark.PREFIX + 1, DrainMark.FORCED);
         attempt(move, 6);
-        assertEquals(move == Move.BALANCING ? 1 : 2, cluster.partition(0).leader);
+        assertEquals(2, cluster.partition(0).leader);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void partitionWaitsForAStoppedLeaderThatHasTheOnlyCopy(boolean hasElectableSet) {
+        Electable set = hasElectableSet ? Electable.of(List.of(1, 2)) : Electable.NONE;
+        cluster.alterIsr(0, List.of(1, 2), set);
+        cluster.alterIsr(1, List.of(1, 2), set);
+        cluster.controller.expireSession(2);
+        cluster.start(2, FailoverSettings.DEFAULT);
+        attempt(Move.SHUTDOWN, 6);
+        assertEquals(List.of(-1, 2), List.of(cluster.partition(0).leader, cluster.partition(1).leader));
+        cluster.controller.expireSession(1);
+        cluster.start(1, FailoverSettings.DEFAULT);
+        assertEquals(1, cluster.partition(0).leader);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ELECTION", "BALANCING", "SHUTDOWN"})
+    void secondMoveCannotElectAReplicaThatLacksThem(Move move) {
+        cluster.controller.setting("min.insync.replicas", "3");
+        cluster.alterIsr(0, List.of(1, 2), Electable.NONE);
+        lack(3);
+        attempt(move, 8);
+        assertEquals(move == Move.SHUTDOWN ? 2 : 1, cluster.partition(0).leader);
+        cluster.broker(2).wantsShutDown = true;
+        cluster.run(1000);
+        assertNotEquals(3, cluster.partition(0).leader);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ELECTION", "BALANCING"})
+    void newControllerWaitsForTheLeadersReport(Move move) {
+        cluster.takeOver(FailoverSettings.DEFAULT);
+        cluster.pause(1);
+        attempt(move, 7);
+        assertEquals(List.of(), cluster.elected);
     }
 
     @ParameterizedTest
@@ -86,12 +132,12 @@ final class LackingReplicaTest {
     }
 
     @ParameterizedTest
-    @EnumSource
-    void cutOfOneReplicaDoesNotExcuseAnother(Move move) {
-        cluster.cut(List.of(1), List.of(3));
+    @EnumSource(names = {"ELECTION", "BALANCING", "SHUTDOWN"})
+    void replicaOutsideTheIsrAndElrHoldsNothingBack(Move move) {
+        lack(3);
         attempt(move, 8);
         assertEquals(List.of(), cluster.elected);
-        lack(3);
+        cluster.alterIsr(0, List.of(1, 2), Electable.NONE);
         attempt(move, 5);
         assertEquals(2, cluster.partition(0).leader);
     }
@@ -107,12 +153,13 @@ final class LackingReplicaTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void electionNeedsNoPromiseForAcks0OrAnotherTopic(boolean hasAnswers) {
-        leader.hasAnswers = hasAnswers;
-        leader.earlyTopics = hasAnswers ? List.of("clicks") : leader.earlyTopics;
+    void electionNeedsAPromiseUnlessAllWritesHadAcks0(boolean hasAcks) {
+        leader.hasAcks = hasAcks;
+        leader.earlyTopics = hasAcks ? List.of("clicks") : leader.earlyTopics;
         cluster.run(1000);
         cluster.controller.reassign(1, List.of(2, 1, 3));
-        assertEquals(Errors.NONE, cluster.failover.electPreferredInNoTime(1));
+        assertEquals(hasAcks ? Errors.PREFERRED_LEADER_NOT_AVAILABLE : Errors.NONE,
+            cluster.failover.electPreferredInNoTime(1));
     }
 
     @Test

@@ -47,7 +47,7 @@ final class TimedBroker implements AutoCloseable {
     List<String> earlyTopics = List.of();
     List<String> unanswered = List.of();
     Map<TopicIdPartition, List<Integer>> exposed = Map.of();
-    boolean hasAnswers = true;
+    boolean hasAcks = true;
     boolean isUnclean;
     boolean wantsShutDown;
     AckAnswer answer = AckAnswer.NONE;
@@ -96,7 +96,7 @@ final class TimedBroker implements AutoCloseable {
         if (earlyTopics != null) {
             boolean promises =
                 answer.wantsPromise() || earlyTopics.isEmpty() && !ContactReport.in(heartbeat).settings().isOff();
-            new AckReport(time.milliseconds(), promises, exposed, earlyTopics, unanswered, hasAnswers, isUnclean)
+            new AckReport(time.milliseconds(), promises, exposed, earlyTopics, unanswered, hasAcks, isUnclean)
                 .into(heartbeat);
         }
         return heartbeat;

@@ -19,14 +19,14 @@ import java.util.stream.Collectors;
  * @param sequence   grows with each heartbeat of the process, so that a delayed one cannot renew a promise
  * @param promises   true if the broker acknowledges no write early until a later report has its {@link AckAnswer}
  * @param exposed    with a promise, the partitions that have early writes above the high watermark, each with the
- *                   in-sync replicas that lack an acknowledged one
+ *                   followers that lack an acknowledged one
  * @param topics     the topics with such or with recent early writes, up to {@link #MAX_TOPICS}
  * @param unanswered those of them with recent writes with acks=0, up to the same number
- * @param hasAnswers false if all those writes had acks=0, so that none was acknowledged
+ * @param hasAcks    false if all those writes had acks=0. The broker then acknowledges none early, as with a promise.
  * @param isUnclean  the broker's own default of unclean.leader.election.enable
  */
 public record AckReport(long sequence, boolean promises, Map<TopicIdPartition, List<Integer>> exposed,
-                        List<String> topics, List<String> unanswered, boolean hasAnswers, boolean isUnclean) {
+                        List<String> topics, List<String> unanswered, boolean hasAcks, boolean isUnclean) {
 
     public static final int MAX_TOPICS = 10;
 
@@ -57,7 +57,7 @@ public record AckReport(long sequence, boolean promises, Map<TopicIdPartition, L
             });
             TaggedField.writeList(out, topics, (topic, to) -> to.writeUTF(topic));
             TaggedField.writeList(out, unanswered, (topic, to) -> to.writeUTF(topic));
-            out.writeBoolean(hasAnswers);
+            out.writeBoolean(hasAcks);
             out.writeBoolean(isUnclean);
         });
     }
@@ -72,10 +72,12 @@ public record AckReport(long sequence, boolean promises, Map<TopicIdPartition, L
         return promises && !exposed.containsKey(partition);
     }
 
-    /** True if this in-sync replica may lack a record that the broker has acknowledged, or will acknowledge. */
-    public boolean mayLack(int replica, String topic, TopicIdPartition partition) {
-        return promises ? exposed.getOrDefault(partition, List.of()).contains(replica)
-            : hasAnswers && (topics.contains(topic) || topics.size() >= MAX_TOPICS);
+    /**
+     * True if this replica may lack a record that the broker has acknowledged, or will acknowledge. Without a promise
+     * that holds for every topic, because the broker may have acknowledged a topic's first write since.
+     */
+    public boolean mayLack(int replica, TopicIdPartition partition) {
+        return promises ? exposed.getOrDefault(partition, List.of()).contains(replica) : hasAcks;
     }
 
     /** True if any topic may have writes with acks=0, because the report has no room for more. */

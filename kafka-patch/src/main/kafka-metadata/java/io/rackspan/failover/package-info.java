@@ -81,19 +81,23 @@
  * writes then wait for replication, until 1.5 s after the move, and its heartbeats name the partitions with
  * unreplicated ones. A move off a full disk waits until the partition is no longer named, and until its topic has no
  * recent {@code acks=0} writes there. A preferred election, whether requested or automatic, a controlled shutdown and
- * the end of a reassignment that removes the leader wait for up to 4 s. After that, they are held only while an in-sync
- * replica that could be elected may lack acknowledged records. Below level 3, heartbeats carry no promise, and these
- * moves are Kafka's.
+ * the end of a reassignment that removes the leader wait for up to 4 s. After that, they wait only while a member of
+ * the ISR may lack acknowledged records. Below level 3, heartbeats carry no promise, and these moves are Kafka's.
  * <ul>
- * <li>That hold has no limit of its own. Reason: the replica catches up or leaves the ISR, and a silent leader is
+ * <li>That wait has no limit of its own. Reason: the replica catches up or leaves the ISR, and a silent leader is
  *     fenced. A replica outside the ISR may never catch up.</li>
+ * <li>Every electable replica counts, not only the successor. Reason: the successor does not learn which records were
+ *     acknowledged, so its own move would not wait.</li>
+ * <li>A shutdown ends the electability of lacking replicas outside the ISR. Reason: the broker stops anyway, and one of
+ *     them may return first.</li>
  * <li>Writes with {@code acks=0} are not awaited. Reason: they continue, so a slow follower would lack more.</li>
- * <li>A requested election fails for the partition after half of its timeout, and the automatic one skips it until its
- *     next round. Reason: the other partitions must not wait.</li>
- * <li>A requested move ignores a replica that reports a cut link to the leader. Reason: it is the operator's way out,
- *     and records that the leader cannot replicate survive only if it never leaves.</li>
- * <li>A broker without contact reports promises only when asked, and reports its first early write at once. Reason: in
- *     a cluster that requires no racks, that write must not wait for the controller.</li>
+ * <li>A requested election fails for the partition after at most half of its timeout, and the automatic one skips it
+ *     until its next round. Reason: the other partitions must not wait.</li>
+ * <li>A forced {@link io.rackspan.failover.DrainMark} lifts all but the first 4 s. Reason: it is the operator's way out
+ *     of a cut link.</li>
+ * <li>A broker without contact reports promises only when asked, but its first acknowledgement waits all the same.
+ *     Reason: the controller moves a broker without early writes at once.</li>
+ * <li>A new controller moves no leader until it has the broker's report or recorded promise.</li>
  * </ul>
  */
 package io.rackspan.failover;

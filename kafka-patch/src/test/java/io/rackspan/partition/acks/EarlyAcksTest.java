@@ -145,12 +145,24 @@ final class EarlyAcksTest extends StalledFollowerTest {
         assertTrue(report().allowsFailover());
     }
 
-    @Test
-    void nothingWaitsWithoutEarlyFailover() {
-        settings = FailoverSettings.OFF;
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void firstAcknowledgementWaitsWithoutAPromiseToo(boolean hasAcks0) {
+        settings = hasAcks0 ? FailoverSettings.DEFAULT : FailoverSettings.OFF;
+        if (hasAcks0) {
+            broker.produce(0);
+        }
         assertFalse(report().promises());
-        assertEquals(Errors.NONE, error(broker.produce(1)));
-        settings = FailoverSettings.DEFAULT;
+        CompletableFuture<PartitionResponse> first = broker.produce(1);
+        answer(0, false);
+        assertFalse(first.isDone());
+        assertTrue(report().hasAcks());
+        answer(0, false);
+        assertEquals(Errors.NONE, error(first));
+    }
+
+    @Test
+    void nothingWaitsBelowLevel3() {
         broker.publish(LeaderFixture.level(2));
         assertEquals(AckReport.NONE, report());
         assertEquals(Errors.NONE, error(broker.produce(1)));
@@ -186,7 +198,7 @@ final class EarlyAcksTest extends StalledFollowerTest {
         for (int mode : List.of(0, 1)) {
             broker.produce(mode);
             broker.produce(mode);
-            assertEquals(mode == 1, report().hasAnswers());
+            assertEquals(mode == 1, report().hasAcks());
             broker.produce(mode);
             assertEquals(mode + 1, hurried);
         }

@@ -285,6 +285,11 @@ public final class SimulatedController {
         return alter(new ConfigResource(ConfigResource.Type.BROKER, ""), TopicConfig.MIN_IN_SYNC_RACKS_CONFIG, "" + minRacks);
     }
 
+    /** Sets another cluster default. Returns false if that is refused. */
+    public boolean setClusterDefault(String name, String value) {
+        return alter(new ConfigResource(ConfigResource.Type.BROKER, ""), name, value);
+    }
+
     /** The periodic task that ends degrades whose time is over. */
     public void endDegrades() {
         commitSettings(new Degrades(configs, features, time::milliseconds).task(UnaryOperator.identity()).op().get());

@@ -62,8 +62,7 @@ final class EarlyFailover {
         this.disks = new DiskReports(time);
         this.budget = new SearchBudget(time);
         this.promises = promises;
-        this.planned = new PlannedElections(managers.partitions, this::holds,
-            () -> observe(time.hiResClockMs()), time);
+        this.planned = new PlannedElections(managers.partitions, this::holds, submit, time);
     }
 
     RecordedPromises promises() {

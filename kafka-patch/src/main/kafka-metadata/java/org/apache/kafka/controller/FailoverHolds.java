@@ -10,9 +10,11 @@ import org.apache.kafka.metadata.BrokerRegistration;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
 
+import io.rackspan.common.Rule;
 import io.rackspan.failover.AckAnswer;
 import io.rackspan.failover.AckReport;
 import io.rackspan.failover.ContactReport;
+import io.rackspan.failover.DrainMark;
 import io.rackspan.failover.HeldFailover;
 import io.rackspan.metadata.UncleanControllers;
 
@@ -149,8 +151,14 @@ final class FailoverHolds {
             || report.unanswered().contains(managers.partitions().getTopic(partition.topicId()).name());
     }
 
+    /** True if the broker has early writes, or if this controller cannot know yet. */
     boolean hasEarlyWrites(int broker) {
-        return !report(broker).topics().isEmpty();
+        return isUnheard(broker) || !report(broker).topics().isEmpty();
+    }
+
+    private boolean isUnheard(int broker) {
+        return !reports.containsKey(broker) && managers.brokers().isActive(broker) && !hasPromised(broker)
+            && Rule.EARLY_FAILOVER.isAvailable(managers.features().rackspanLevel());
     }
 
     /** True if the leader can move now without a loss. The broker is asked to make it so, or to keep it so. */
@@ -159,9 +167,10 @@ final class FailoverHolds {
         return report(leader).allowsMove(partition);
     }
 
-    /** See {@link AckReport#mayLack}. */
+    /** See {@link AckReport#mayLack}. The records of a leader that is drained by force do not count. */
     boolean mayLack(int replica, int leader, TopicIdPartition partition) {
-        return report(leader).mayLack(replica, managers.partitions().getTopic(partition.topicId()).name(), partition);
+        return (isUnheard(leader) || report(leader).mayLack(replica, partition))
+            && !DrainMark.isForced(managers.configs().clusterConfig(), leader);
     }
 
     /** Adds the {@link HeldFailover} to a response, and returns it. */

@@ -13,25 +13,31 @@ import org.apache.kafka.metadata.Replicas;
 import org.apache.kafka.server.common.ApiMessageAndVersion;
 import org.apache.kafka.server.common.TopicIdPartition;
 
-import io.rackspan.failover.Reachability;
+import io.rackspan.failover.DrainMark;
+import io.rackspan.metadata.recovery.RecoveryRules;
+import io.rackspan.protocol.Electable;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Delays preferred elections and controlled shutdowns until the writes that the leaders have acknowledged early are
- * replicated. After {@link #WAIT_MS}, a move is <em>held</em> only while a possible successor lacks acknowledged
- * records, until it has them or leaves the ISR. A requested move ignores a replica behind a cut link, from which it is
- * the way out. Used by the controller's event thread, except for {@link #before}.
+ * replicated. After {@link #WAIT_MS}, a move waits only while a member of the ISR lacks acknowledged records. An
+ * election is also refused if an electable replica outside the ISR lacks one. A shutdown cannot be refused, so that
+ * replica stops being electable. Used by the controller's event thread, except for {@link #before}.
  */
 final class PlannedElections {
 
@@ -40,20 +46,20 @@ final class PlannedElections {
 
     private static final long RETRY_MS = 50;
 
-    private enum Move { BALANCING, ELECTION, DEPARTURE }
+    private static final Logger LOG = LoggerFactory.getLogger(PlannedElections.class);
 
     private final ReplicationControlManager partitions;
     private final Supplier<FailoverHolds> holds;
-    private final Supplier<Reachability> links;
+    private final EarlyFailover.Submit changes;
     private final Time time;
     private final Map<Integer, Long> stoppingSinceMs = new HashMap<>();
     private Long balancingSinceMs;
 
-    PlannedElections(ReplicationControlManager partitions, Supplier<FailoverHolds> holds, Supplier<Reachability> links,
+    PlannedElections(ReplicationControlManager partitions, Supplier<FailoverHolds> holds, EarlyFailover.Submit changes,
                      Time time) {
         this.partitions = partitions;
         this.holds = holds;
-        this.links = links;
+        this.changes = changes;
         this.time = time;
     }
 
@@ -63,13 +69,12 @@ final class PlannedElections {
             return submit;
         }
         long startMs = time.hiResClockMs();
-        BooleanSupplier isDue = () -> {
+        return attempt -> repeat(() -> {
             long waitedMs = time.hiResClockMs() - startMs;
             List<TopicIdPartition> ids = movable(named(request));
-            return prepare(ids, waitedMs) && held(ids, Move.ELECTION).isEmpty() || waitedMs >= request.timeoutMs() / 2;
-        };
-        return attempt ->
-            submitWhen(isDue, () -> reject(attempt.get(), held(movable(named(request)), Move.ELECTION)), submit);
+            return hasWaited(ids, waitedMs) || waitedMs >= request.timeoutMs() / 2 ? reject(attempt.get(), held(ids))
+                : ControllerResult.of(List.of(), null);
+        }, submit);
     }
 
     private ControllerResult<RequestedElections.Attempt> reject(ControllerResult<RequestedElections.Attempt> result,
@@ -80,8 +85,8 @@ final class PlannedElections {
             if (topic != null && held.contains(new TopicIdPartition(topic, name.partition()))) {
                 attempt.pending().remove(name);
                 outcome.setErrorCode(Errors.PREFERRED_LEADER_NOT_AVAILABLE.code()).setErrorMessage("The election of "
-                    + name + " could lose records, because the preferred replica is not known to have what the leader "
-                    + "has acknowledged with acks=1. Repeat the election when it has caught up.");
+                    + name + " could lose records, because " + DrainMark.REFUSAL + ". Repeat it when they have caught "
+                    + "up, or discard the records with kafka-racks.sh drain --force.");
             }
         });
         return ControllerResult.of(without(result.records(), held), attempt);
@@ -92,13 +97,13 @@ final class PlannedElections {
             && held.contains(new TopicIdPartition(change.topicId(), change.partitionId())))).toList();
     }
 
-    private static CompletableFuture<RequestedElections.Attempt> submitWhen(BooleanSupplier isReady,
-            Supplier<ControllerResult<RequestedElections.Attempt>> attempt, RequestedElections.Submit submit) {
-        return submit.apply(() -> isReady.getAsBoolean() ? attempt.get() : ControllerResult.of(List.of(), null))
-            .thenCompose(made -> made != null ? CompletableFuture.completedFuture(made)
-                : CompletableFuture.runAsync(() -> { },
-                        CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS, Runnable::run))
-                    .thenCompose(delayed -> submitWhen(isReady, attempt, submit)));
+    /** Submits the operation until it has a response. */
+    private static CompletableFuture<RequestedElections.Attempt> repeat(
+            Supplier<ControllerResult<RequestedElections.Attempt>> operation, RequestedElections.Submit submit) {
+        return submit.apply(operation).thenCompose(made -> made != null ? CompletableFuture.completedFuture(made)
+            : CompletableFuture.runAsync(() -> { },
+                    CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS, Runnable::run))
+                .thenCompose(delayed -> repeat(operation, submit)));
     }
 
     /** Kafka's periodic balancing of leaders. A result of true has it run again at once. */
@@ -108,14 +113,12 @@ final class PlannedElections {
             balancingSinceMs = nowMs;
         }
         List<TopicIdPartition> ids = movable(partitions.imbalancedPartitions());
-        boolean isPrepared = prepare(ids, nowMs - balancingSinceMs);
-        Set<TopicIdPartition> held = held(ids, Move.BALANCING);
-        if (!(isPrepared && held.isEmpty()) && nowMs - balancingSinceMs < WAIT_MS) {
+        if (!hasWaited(ids, nowMs - balancingSinceMs) && nowMs - balancingSinceMs < WAIT_MS) {
             return ControllerResult.of(List.of(), true);
         }
         balancingSinceMs = null;
         ControllerResult<Boolean> all = partitions.maybeBalancePartitionLeaders();
-        List<ApiMessageAndVersion> records = without(all.records(), held);
+        List<ApiMessageAndVersion> records = without(all.records(), held(ids));
         return ControllerResult.of(records, all.response() && !records.isEmpty());
     }
 
@@ -126,31 +129,64 @@ final class PlannedElections {
             stoppingSinceMs.remove(broker);
         } else if (holds.get().hasEarlyWrites(broker)) {
             long nowMs = time.hiResClockMs();
-            heartbeat.setWantShutDown(mayLeave(new LeaderMoves(partitions).ledBy(broker),
-                nowMs - stoppingSinceMs.computeIfAbsent(broker, id -> nowMs)));
-        }
-    }
-
-    /** Prepares the departure of these leaders, and returns true if it has waited long enough. */
-    boolean mayLeave(List<TopicIdPartition> ids, long waitedMs) {
-        return prepare(ids, waitedMs) && held(ids, Move.DEPARTURE).isEmpty();
-    }
-
-    private Set<TopicIdPartition> held(List<TopicIdPartition> ids, Move move) {
-        Set<TopicIdPartition> held = new HashSet<>();
-        Reachability view = null;
-        for (TopicIdPartition id : ids) {
-            PartitionRegistration partition = partition(id);
-            for (int next : move == Move.DEPARTURE ? partition.isr : new int[] {partition.preferredReplica()}) {
-                if (next != partition.leader && holds.get().mayLack(next, partition.leader, id)) {
-                    view = view != null ? view : links.get();
-                    if (move == Move.BALANCING || !view.isCutOffEvenIfExcused(next, partition.leader)) {
-                        held.add(id);
-                    }
-                }
+            long waitedMs = nowMs - stoppingSinceMs.computeIfAbsent(broker, id -> nowMs);
+            if (!hasWaited(ledBy(broker), waitedMs)) {
+                heartbeat.setWantShutDown(false);
+            } else if (!withoutLacking(broker).isEmpty()) {
+                heartbeat.setWantShutDown(false);
+                LOG.warn("Broker {} is stopping, but replicas outside the ISR lack records that it has acknowledged "
+                    + "with acks=1. They stop being electable, so partitions may wait for its return.", broker);
+                changes.accept(() -> ControllerResult.of(withoutLacking(broker), null));
             }
         }
-        return held;
+    }
+
+    /** The changes that treat the lacking replicas of a broker's partitions as if they had restarted uncleanly. */
+    private List<ApiMessageAndVersion> withoutLacking(int broker) {
+        return ledBy(broker).stream().flatMap(id -> withoutLacking(id).stream()).toList();
+    }
+
+    private Optional<ApiMessageAndVersion> withoutLacking(TopicIdPartition id) {
+        PartitionRegistration partition = partition(id);
+        List<Integer> absent = lacking(id).filter(each -> !Replicas.contains(partition.isr, each)).boxed().toList();
+        Electable electable = partition.electable;
+        for (int replica : absent) {
+            electable = electable.withUnclean(replica);
+        }
+        return absent.isEmpty() ? Optional.empty() : partitions.changeOf(id, partition, replica -> true)
+            .setUncleanShutdownReplicas(absent).setTargetElectable(electable).build();
+    }
+
+    private List<TopicIdPartition> ledBy(int broker) {
+        return new LeaderMoves(partitions).ledBy(broker);
+    }
+
+    /** Prepares the move of this leader, and returns true if it is due and loses nothing. */
+    boolean mayMove(TopicIdPartition id, long waitedMs) {
+        return hasWaited(List.of(id), waitedMs) && lacking(id).findAny().isEmpty();
+    }
+
+    private boolean hasWaited(List<TopicIdPartition> ids, long waitedMs) {
+        return prepare(ids, waitedMs)
+            && ids.stream().allMatch(id -> lacking(id).noneMatch(each -> Replicas.contains(partition(id).isr, each)));
+    }
+
+    private Set<TopicIdPartition> held(List<TopicIdPartition> ids) {
+        return ids.stream().filter(id -> lacking(id).findAny().isPresent()).collect(Collectors.toSet());
+    }
+
+    /**
+     * The replicas that this or a later move could elect, and that may lack an acknowledged record. Until the leader
+     * has promised, it is one of them, so every move waits for the promise.
+     */
+    private IntStream lacking(TopicIdPartition id) {
+        PartitionRegistration partition = partition(id);
+        return IntStream.of(partition.replicas)
+            .filter(replica -> holds.get().mayLack(replica, partition.leader, id) && isElectable(partition, replica));
+    }
+
+    private static boolean isElectable(PartitionRegistration partition, int replica) {
+        return Replicas.contains(partition.isr, replica) || RecoveryRules.isHolder(partition, replica);
     }
 
     private PartitionRegistration partition(TopicIdPartition id) {
@@ -171,12 +207,14 @@ final class PlannedElections {
         return ids;
     }
 
-    /** The partitions whose preferred replica is in sync, and does not lead. */
+    /** The partitions whose preferred replica could take over from another leader. */
     private List<TopicIdPartition> movable(Collection<TopicIdPartition> ids) {
         return ids.stream().filter(id -> {
             PartitionRegistration partition = partition(id);
             return partition != null && !partition.hasPreferredLeader()
-                && Replicas.contains(partition.isr, partition.preferredReplica());
+                && isElectable(partition, partition.preferredReplica())
+                && partitions.recovery(partitions.getTopic(id.topicId()).name()).rules()
+                    .isAlive(partition, partition.preferredReplica());
         }).toList();
     }
 

@@ -29,14 +29,14 @@ final class ReassignedLeaders {
         this.partitions = partitions;
         this.failover = failover;
         this.time = time;
-        partitions.leaderMayLeave = this::mayLeave;
+        // The change that asks may also add a replica to the ISR, which the checks would not see yet.
+        partitions.leaderMayLeave = id -> !failover.holds().hasEarlyWrites(partition(id).leader);
     }
 
     /** Call it when nothing else delays the end, because the leader's writes wait for replication from then on. */
     private boolean mayLeave(TopicIdPartition id) {
         long nowMs = time.hiResClockMs();
-        return !failover.holds().hasEarlyWrites(partition(id).leader)
-            || failover.planned().mayLeave(List.of(id), nowMs - waitingSinceMs.computeIfAbsent(id, key -> nowMs));
+        return failover.planned().mayMove(id, nowMs - waitingSinceMs.computeIfAbsent(id, key -> nowMs));
     }
 
     /** Follows a broker's heartbeat. */

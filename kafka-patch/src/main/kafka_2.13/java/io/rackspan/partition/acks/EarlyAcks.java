@@ -47,6 +47,7 @@ import scala.Tuple2;
  * <p>Without such writes, or when the controller asks, heartbeats <em>promise</em> to acknowledge none, and the
  * controller may move leaders. The next such write ends the promise. It is acknowledged when it is replicated, or when
  * the controller has answered a heartbeat without the promise and this broker has applied the moves up to that answer.
+ * The first acknowledged write waits in the same way without a promise, because planned moves rely on its absence.
  *
  * <p>Thread-safe. Nothing that is called under the monitor takes a partition's lock, which a hung disk can block.
  */
@@ -83,7 +84,7 @@ public final class EarlyAcks implements MetadataPublisher {
     private static final class Written {
         private long end;
         private long acknowledgedEnd;
-        private boolean isAnswered;
+        private boolean hasAck;
         private long untilMs = Long.MIN_VALUE;
         private long unansweredUntilMs = Long.MIN_VALUE;
     }
@@ -98,12 +99,12 @@ public final class EarlyAcks implements MetadataPublisher {
     private long appliedOffset = -1;
     /** Early acknowledgements need the metadata up to this offset. */
     private long requiredOffset = -1;
-    /** True if the last heartbeat had the promise. */
-    private boolean hasPromised;
+    /** True if the last heartbeat had the promise, or denied that any write was acknowledged early. */
+    private boolean isBound;
     private boolean isAsked;
     /** What the last heartbeat has denied. The controller would move leaders at once, so it must learn of a change. */
     private boolean hasDeniedWrites;
-    private boolean hasDeniedAnswers;
+    private boolean hasDeniedAcks;
     private boolean isScheduled;
 
     public EarlyAcks(Host host, Scheduler scheduler, Time time) {
@@ -156,20 +157,20 @@ public final class EarlyAcks implements MetadataPublisher {
         return isOpen;
     }
 
-    private synchronized void note(Partition partition, long end, boolean isAnswered) {
+    private synchronized void note(Partition partition, long end, boolean hasAck) {
         Written known = written.computeIfAbsent(partition, key -> new Written());
         known.end = Math.max(known.end, end);
         long nowMs = time.hiResClockMs();
-        if (isAnswered) {
-            known.isAnswered = true;
+        if (hasAck) {
+            known.hasAck = true;
             known.acknowledgedEnd = Math.max(known.acknowledgedEnd, end);
         } else {
             known.unansweredUntilMs = nowMs + UNACKNOWLEDGED_MEMORY_MS;
         }
         known.untilMs = Math.max(known.unansweredUntilMs, nowMs + MEMORY_MS);
-        if (isAnswered ? hasDeniedAnswers : hasDeniedWrites) {
+        if (hasAck ? hasDeniedAcks : hasDeniedWrites) {
             hasDeniedWrites = false;
-            hasDeniedAnswers &= !isAnswered;
+            hasDeniedAcks &= !hasAck;
             host.heartbeatNow.run();
         }
     }
@@ -182,15 +183,16 @@ public final class EarlyAcks implements MetadataPublisher {
         long nowMs = time.hiResClockMs();
         written.entrySet().removeIf(each -> nowMs >= each.getValue().untilMs && !isExposed(each));
         boolean reports = Rule.EARLY_FAILOVER.isAvailable(RackRules.orNone(host.rules.get()).level());
-        hasPromised = reports && (isAsked || written.isEmpty() && !ContactReport.in(heartbeat).settings().isOff());
+        boolean promises = isAsked || written.isEmpty() && !ContactReport.in(heartbeat).settings().isOff();
         hasDeniedWrites = reports && written.isEmpty();
-        hasDeniedAnswers = reports && written.values().stream().noneMatch(each -> each.isAnswered);
-        if (hasPromised) {
+        hasDeniedAcks = reports && written.values().stream().noneMatch(each -> each.hasAck);
+        isBound = reports && promises || hasDeniedAcks;
+        if (isBound) {
             requiredOffset = NEVER;
         }
         if (reports) {
-            new AckReport(sequence++, hasPromised, hasPromised ? exposed() : Map.of(), topics(any -> true),
-                topics(each -> nowMs < each.unansweredUntilMs), !hasDeniedAnswers, host.isUnclean.getAsBoolean())
+            new AckReport(sequence++, promises, promises ? exposed() : Map.of(), topics(any -> true),
+                topics(each -> nowMs < each.unansweredUntilMs), !hasDeniedAcks, host.isUnclean.getAsBoolean())
                 .into(heartbeat);
         }
     }
@@ -213,26 +215,30 @@ public final class EarlyAcks implements MetadataPublisher {
         return entry.getKey().isLeader() && isAboveHighWatermark(entry.getKey(), entry.getValue().end);
     }
 
-    /** The in-sync followers that lack a record before this offset. */
+    /** The followers that lack a record before this offset. */
     private static List<Integer> lacking(Partition partition, long end) {
-        Option<UnifiedLog> log = partition.log();
-        long needed = log.isEmpty() ? 0 : Math.min(end, log.get().logEndOffset());
-        return !isAboveHighWatermark(partition, end) ? List.of() : partition.partitionState().maximalIsr().stream()
+        long needed = unreplicatedEnd(partition, end);
+        return needed == 0 ? List.of() : partition.assignmentState().replicas().stream()
             .filter(id -> partition.getReplica(id).exists(replica -> replica.stateSnapshot().logEndOffset() < needed))
             .sorted().toList();
     }
 
-    /** The log may have been truncated since the write. */
     private static boolean isAboveHighWatermark(Partition partition, long end) {
+        return unreplicatedEnd(partition, end) > 0;
+    }
+
+    /** The end of a write, as far as the log has not been truncated since, or 0 if the high watermark covers it. */
+    private static long unreplicatedEnd(Partition partition, long end) {
         Option<UnifiedLog> log = partition.log();
-        return log.isDefined() && Math.min(end, log.get().logEndOffset()) > log.get().highWatermark();
+        long kept = log.isEmpty() ? 0 : Math.min(end, log.get().logEndOffset());
+        return log.isDefined() && kept > log.get().highWatermark() ? kept : 0;
     }
 
     /** The controller has accepted the last heartbeat. */
     public synchronized void answered(BrokerHeartbeatResponseData response) {
         AckAnswer answer = AckAnswer.in(response);
         host.controller.setUncleanByDefault(answer.isUnclean());
-        if (!hasPromised && requiredOffset == NEVER) {
+        if (!isBound && requiredOffset == NEVER) {
             requiredOffset = answer.offset();
             wakeIfOpen();
         }

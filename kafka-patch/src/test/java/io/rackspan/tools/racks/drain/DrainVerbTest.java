@@ -200,6 +200,20 @@ final class DrainVerbTest {
     }
 
     @Test
+    void onlyForceDiscardsUnreplicatedRecords() throws Exception {
+        threeTopics();
+        cluster.unreplicated.add("led");
+        CapturedOutput refused = drain(1);
+        assertEquals(List.of(1, 1), List.of(refused.exitCode(), cluster.refusals));
+        assertTrue(refused.text().contains("acks=1") && refused.text().contains("--force"), refused.text());
+        force = true;
+        assertEquals(0, drain(1).exitCode());
+        cluster.unreplicated.clear();
+        assertEquals(0, undo().exitCode());
+        assertTrue(cluster.forced.isEmpty());
+    }
+
+    @Test
     void nothingChangesIfTheStateCannotBeSaved() {
         Map<String, Partition> before = threeTopics();
         folder = folder.resolve("missing");

@@ -8,6 +8,7 @@ import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
 import io.rackspan.tools.racks.common.Views;
 import io.rackspan.tools.racks.drain.Drain.Reordering;
+import io.rackspan.tools.racks.drain.DrainPlan.Blocker;
 import io.rackspan.tools.racks.drain.DrainPlan.Step;
 
 import java.util.HashMap;
@@ -29,6 +30,9 @@ public final class FakeDrainCluster implements Drain.Cluster {
     public final Set<String> rejectedTopics = new HashSet<>();
     public final Set<Integer> unelectable = new HashSet<>();
     public final Set<Integer> marked = new HashSet<>();
+    final Set<Integer> forced = new HashSet<>();
+    final Set<String> unreplicated = new HashSet<>();
+    int refusals;
     int level = 2;
     public int changesUntilInterrupt = Integer.MAX_VALUE;
     boolean seesAllTopics = true;
@@ -77,15 +81,18 @@ public final class FakeDrainCluster implements Drain.Cluster {
     }
 
     @Override
-    public Set<TopicPartition> elect(Set<TopicPartition> ids) throws InterruptedException {
-        Set<TopicPartition> failed = new HashSet<>();
+    public Map<TopicPartition, Blocker> elect(Set<TopicPartition> ids) throws InterruptedException {
+        Map<TopicPartition, Blocker> failed = new HashMap<>();
         for (TopicPartition id : ids) {
             Partition now = partitions.get(id.topic());
             int preferred = now.replicas().get(0);
-            if (now.isr().contains(preferred) && !unelectable.contains(preferred)) {
+            if (unreplicated.contains(id.topic()) && !forced.contains(now.leader())) {
+                failed.put(id, Blocker.UNREPLICATED);
+                refusals++;
+            } else if (now.isr().contains(preferred) && !unelectable.contains(preferred)) {
                 change(id, preferred, now.replicas());
             } else {
-                failed.add(id);
+                failed.put(id, Blocker.NOT_ELECTED);
             }
         }
         return failed;
@@ -100,7 +107,8 @@ public final class FakeDrainCluster implements Drain.Cluster {
     }
 
     @Override
-    public void mark(Set<Integer> brokers, boolean isDrained) {
+    public void mark(Set<Integer> brokers, boolean isDrained, boolean isForced) {
+        brokers.forEach(isForced ? forced::add : forced::remove);
         brokers.forEach(isDrained ? marked::add : marked::remove);
     }
 

@@ -244,7 +244,7 @@ final class Autopilot {
             Drain.Reordering result = cluster.reorder(steps.stream().filter(Step::reorders).toList());
             failures.putAll(result.rejected());
             cluster.elect(result.electable(steps).stream().map(Step::id).collect(Collectors.toSet()))
-                .forEach(id -> failures.put(id, DrainPlan.Blocker.NOT_ELECTED.text));
+                .forEach((id, reason) -> failures.put(id, reason.text));
         } catch (ExecutionException e) {
             String reason = e.getCause() instanceof AuthorizationException ? NEEDS_ALTER : Failures.describe(e);
             steps.forEach(step -> failures.put(step.id(), reason));

@@ -14,11 +14,13 @@ import org.apache.kafka.common.errors.InvalidReplicaAssignmentException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
+import io.rackspan.failover.DrainMark;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.tools.racks.common.UsageException;
 import io.rackspan.tools.racks.connect.ClusterReader;
 import io.rackspan.tools.racks.connect.Invocation;
 import io.rackspan.tools.racks.drain.Drain.Reordering;
+import io.rackspan.tools.racks.drain.DrainPlan.Blocker;
 import io.rackspan.tools.racks.drain.DrainPlan.Step;
 
 import java.util.ArrayList;
@@ -102,8 +104,9 @@ public record AdminDrainCluster(Invocation call) implements Drain.Cluster {
     }
 
     @Override
-    public Set<TopicPartition> elect(Set<TopicPartition> partitions) throws ExecutionException, InterruptedException {
-        Set<TopicPartition> failed = new HashSet<>();
+    public Map<TopicPartition, Blocker> elect(Set<TopicPartition> partitions)
+            throws ExecutionException, InterruptedException {
+        Map<TopicPartition, Blocker> failed = new HashMap<>();
         for (List<TopicPartition> batch : batches(List.copyOf(partitions))) {
             var outcomes = call.admin().electLeaders(ElectionType.PREFERRED, Set.copyOf(batch)).partitions().get();
             for (Map.Entry<TopicPartition, Optional<Throwable>> outcome : outcomes.entrySet()) {
@@ -112,7 +115,8 @@ public record AdminDrainCluster(Invocation call) implements Drain.Cluster {
                     throw new ExecutionException(error);
                 }
                 if (error != null && !(error instanceof ElectionNotNeededException)) {
-                    failed.add(outcome.getKey());
+                    failed.put(outcome.getKey(), String.valueOf(error.getMessage()).contains(DrainMark.REFUSAL)
+                        ? Blocker.UNREPLICATED : Blocker.NOT_ELECTED);
                 }
             }
         }
@@ -120,12 +124,13 @@ public record AdminDrainCluster(Invocation call) implements Drain.Cluster {
     }
 
     @Override
-    public void mark(Set<Integer> brokers, boolean isDrained) throws InterruptedException {
+    public void mark(Set<Integer> brokers, boolean isDrained, boolean isForced) throws InterruptedException {
         try {
-            DrainMarks.set(call.admin(), brokers, isDrained);
+            DrainMarks.set(call.admin(), brokers, isDrained, isForced);
         } catch (ExecutionException e) { // A cluster without an autopilot does not need the marks.
-            System.err.println("Warning: An autopilot will not know of this change. Recording it needs ALTER_CONFIGS "
-                + "on the cluster, and failed: " + e.getCause().getMessage());
+            System.err.println("Warning: An autopilot will not know of this change"
+                + (isForced ? ", and --force discards no acks=1 records" : "")
+                + ". Recording it needs ALTER_CONFIGS on the cluster, and failed: " + e.getCause().getMessage());
         }
     }
 

@@ -42,11 +42,12 @@ public final class Drain {
         /** Applies the new orders, except to partitions whose replicas have changed since they were read. */
         Reordering reorder(List<Step> steps) throws ExecutionException, InterruptedException;
 
-        /** Elects the preferred leaders and returns the partitions for which that failed. */
-        Set<TopicPartition> elect(Set<TopicPartition> partitions) throws ExecutionException, InterruptedException;
+        /** Elects the preferred leaders and returns the partitions for which that failed, with the reason. */
+        Map<TopicPartition, Blocker> elect(Set<TopicPartition> partitions)
+            throws ExecutionException, InterruptedException;
 
         /** Records in the cluster that these brokers are drained, or no longer are. */
-        void mark(Set<Integer> brokers, boolean isDrained) throws InterruptedException;
+        void mark(Set<Integer> brokers, boolean isDrained, boolean isForced) throws InterruptedException;
 
         /** Gives brokers time to apply a change. */
         void pause() throws InterruptedException;
@@ -76,6 +77,7 @@ public final class Drain {
     private final DrainPlan plan;
     private final Map<TopicPartition, Moved> moved = new LinkedHashMap<>();
     private final Set<TopicPartition> reordered = new HashSet<>();
+    private Map<TopicPartition, Blocker> failed = Map.of();
 
     /** @param named the brokers to drain or to restore; empty with {@code undo} restores all */
     Drain(Cluster cluster, DrainState state, boolean undo, Set<Integer> named) {
@@ -98,12 +100,16 @@ public final class Drain {
             steps.stream().filter(step -> step.blocker() != null).map(this::blocked).toList());
     }
 
-    /** @param waitMs how long to wait for partitions that are blocked for a temporary reason */
-    Result run(Path file, long waitMs) throws ExecutionException, InterruptedException, UsageException {
+    /**
+     * @param waitMs   how long to wait for partitions that are blocked for a temporary reason
+     * @param isForced true if the named brokers may lose records that they have acknowledged early
+     */
+    Result run(Path file, long waitMs, boolean isForced)
+            throws ExecutionException, InterruptedException, UsageException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
         state.write(file);
         if (!undo) {
-            cluster.mark(named, true);
+            cluster.mark(named, true, isForced);
         }
         int attempts = 0;
         while (true) {
@@ -111,11 +117,13 @@ public final class Drain {
             List<Step> steps = plan.steps(view, cluster.reassigning());
             List<Step> actions = steps.stream().filter(Step::acts).toList();
             boolean mayWait = System.nanoTime() - deadline < 0;
-            if (!actions.isEmpty() && (attempts++ < ATTEMPTS || mayWait)) {
+            // The controller has waited for such records already, and each attempt stalls the leader's early writes.
+            boolean isRefused = actions.stream().allMatch(step -> failed.get(step.id()) == Blocker.UNREPLICATED);
+            if (!actions.isEmpty() && (attempts++ < ATTEMPTS && !isRefused || mayWait)) {
                 act(actions, file);
             } else if (!mayWait || steps.stream().noneMatch(step -> step.blocker().isTemporary)) {
                 if (undo) {
-                    cluster.mark(named.isEmpty() ? view.brokers().keySet() : named, false);
+                    cluster.mark(named.isEmpty() ? view.brokers().keySet() : named, false, false);
                 }
                 return finish(view, steps, file);
             }
@@ -134,10 +142,10 @@ public final class Drain {
         reordered.addAll(result.applied);
         result.rejected.forEach(plan::rejected);
         List<Step> elections = result.electable(steps);
-        Set<TopicPartition> failed = cluster.elect(new HashSet<>(elections.stream().map(Step::id).toList()));
+        failed = cluster.elect(new HashSet<>(elections.stream().map(Step::id).toList()));
         for (Step step : elections) {
             moved.put(step.id(), moved(step));
-            if (failed.contains(step.id())) {
+            if (failed.get(step.id()) == Blocker.NOT_ELECTED) {
                 plan.electionFailed(step);
             }
         }
@@ -168,7 +176,7 @@ public final class Drain {
     }
 
     private Blocked blocked(Step step) {
-        Blocker reason = step.blocker() == null ? Blocker.NOT_ELECTED : step.blocker();
+        Blocker reason = step.blocker() == null ? failed.getOrDefault(step.id(), Blocker.NOT_ELECTED) : step.blocker();
         String text = reason == Blocker.REJECTED ? reason.text + ": " + plan.rejection(step.id()) : reason.text;
         return new Blocked(step.id().topic(), step.id().partition(), step.leader(), reason, text);
     }

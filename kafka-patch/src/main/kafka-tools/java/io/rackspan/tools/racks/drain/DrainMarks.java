@@ -8,6 +8,8 @@ import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
 
+import io.rackspan.failover.DrainMark;
+
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,14 +20,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * Tells autopilots which brokers are drained. Each has an entry among the cluster's default settings, which brokers
- * ignore. The id is in the name, because Kafka does not describe the value of a setting that it does not know.
- */
+/** Reads and writes the {@link DrainMark}s, which tell autopilots and the controller which brokers are drained. */
 public final class DrainMarks {
 
-    private static final String PREFIX = "rackspan.drained.";
-    private static final Pattern NAME = Pattern.compile(Pattern.quote(PREFIX) + "(\\d{1,10})");
+    private static final Pattern NAME = Pattern.compile(Pattern.quote(DrainMark.PREFIX) + "(\\d{1,10})");
     private static final ConfigResource CLUSTER = new ConfigResource(ConfigResource.Type.BROKER, "");
 
     private DrainMarks() {
@@ -36,11 +34,12 @@ public final class DrainMarks {
             .map(name -> (int) Long.parseLong(name.group(1))).collect(Collectors.toCollection(TreeSet::new));
     }
 
-    static void set(Admin admin, Set<Integer> brokers, boolean isDrained)
+    static void set(Admin admin, Set<Integer> brokers, boolean isDrained, boolean isForced)
             throws ExecutionException, InterruptedException {
         Set<Integer> marked = in(admin.describeConfigs(List.of(CLUSTER)).all().get().get(CLUSTER));
-        List<AlterConfigOp> changes = brokers.stream().filter(id -> marked.contains(id) != isDrained)
-            .map(id -> new AlterConfigOp(new ConfigEntry(PREFIX + id, "true"), isDrained ? OpType.SET : OpType.DELETE))
+        List<AlterConfigOp> changes = brokers.stream().filter(id -> isDrained || marked.contains(id))
+            .map(id -> new AlterConfigOp(new ConfigEntry(DrainMark.PREFIX + id, isForced ? DrainMark.FORCED : "true"),
+                isDrained ? OpType.SET : OpType.DELETE))
             .toList();
         if (!changes.isEmpty()) {
             admin.incrementalAlterConfigs(Map.of(CLUSTER, changes)).all().get();

@@ -4,6 +4,7 @@ package io.rackspan.tools.racks.drain;
 import org.apache.kafka.common.TopicPartition;
 
 import io.rackspan.common.Rule;
+import io.rackspan.failover.DrainMark;
 import io.rackspan.prediction.ClusterView;
 import io.rackspan.prediction.ClusterView.Partition;
 import io.rackspan.prediction.ClusterView.Topic;
@@ -33,6 +34,7 @@ public final class DrainPlan {
         REASSIGNING("a reassignment is in progress", true),
         NO_LEADER("there is no leader", true),
         REJECTED("the controller rejected the new replica order", false),
+        UNREPLICATED(DrainMark.REFUSAL, true),
         NOT_ELECTED("the new leader was not elected", true);
 
         public final String text;

@@ -64,8 +64,8 @@ public final class DrainVerb implements Verb {
             .help("The file that records the drained brokers and the original replica order for --undo "
                 + "(default: drain-CLUSTER_ID.json in the current directory).");
         parser.addArgument("--force").action(Arguments.storeTrue())
-            .help("Proceed at rackspan.version 1, where a leader change can lose records that were acknowledged with "
-                + "acks=min.insync.replicas.");
+            .help("Discard the records that the named brokers have acknowledged with acks=1 and cannot replicate. Also "
+                + "needed at rackspan.version 1, where a move can lose those of acks=min.insync.replicas.");
     }
 
     @Override
@@ -100,7 +100,7 @@ public final class DrainVerb implements Verb {
         check(view, state, request);
         Drain drain = new Drain(cluster, state, request.undo, request.brokers);
         Result result = request.dryRun ? drain.dryRun()
-            : drain.run(request.file, TimeUnit.SECONDS.toMillis(request.waitSeconds));
+            : drain.run(request.file, TimeUnit.SECONDS.toMillis(request.waitSeconds), request.force);
         Verdict answer = Verdict.of(result.blocked().isEmpty());
         if (output.isJson()) {
             Map<String, Object> document = Output.document("drain", answer);
@@ -156,6 +156,11 @@ public final class DrainVerb implements Verb {
         } else if (result.blocked().stream().anyMatch(blocked -> blocked.reason().isTemporary)) {
             report.next("Repeat the command and wait for the remaining partitions:",
                 command(output, request, request.undo, "--wait", "300"));
+        }
+        if (!request.undo && !request.force
+                && result.blocked().stream().anyMatch(blocked -> blocked.reason() == Blocker.UNREPLICATED)) {
+            report.next("If the other replicas cannot catch up, move the leaders and discard those records:",
+                command(output, request, false, "--force"));
         }
         if (!request.dryRun && !request.undo) {
             report.next("To move leadership back later:", command(output, request, true));

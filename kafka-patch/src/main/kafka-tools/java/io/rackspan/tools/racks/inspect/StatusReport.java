@@ -160,7 +160,7 @@ final class StatusReport {
     private void addDrainStep(Report report) {
         if (outage.areSitesApart() && Rule.EARLY_FAILOVER.isAvailable(view.level())) {
             report.next("Before a degrade, move the leaders to one site, or both will hold the only copy of records. "
-                + "The move discards what the drained site has accepted with acks=1 since the cut:",
+                + "Records that the drained site has accepted with acks=1 since the cut hold their leaders back:",
                 output.command("drain", "--rack", outage.cutOffRacks().stream().findFirst().orElse(view.racks().last()),
                     "--wait", "60"));
         }
@@ -179,8 +179,8 @@ final class StatusReport {
         }
         for (String rack : outage.possiblyIsolated()) {
             report.next("The leaders in " + Outage.racks(List.of(rack)) + " may be cut off from complete replicas in "
-                + "other racks. If that lasts, stop that rack's brokers, which discards what they have accepted with "
-                + "acks=1 since the cut. Check first:",
+                + "other racks. If that lasts, stop that rack's brokers. A partition with records that they have "
+                + "accepted with acks=1 since the cut then waits for them, or for recover --elect. Check first:",
                 output.command("ok-to-stop", "--rack", rack));
         }
         DegradeNeed need = DegradeNeed.of(view, topics);
