@@ -1,6 +1,5 @@
 """Racks change under load: a broker gets another label, replicas are moved into fewer racks and back."""
 
-import json
 from typing import Any
 
 from harness.admin.reassignment import places, reassign, submit, wait_reassigned
@@ -9,6 +8,7 @@ from harness.ducktape_support.load_service import LoadService
 from harness.faults.rack import rack_down
 from system_tests.lib import expect
 from system_tests.lib.base import PATIENT, RackTest
+from system_tests.lib.reassignments import cancelled
 
 INCONSISTENT = "INCONSISTENT_REPLICA_CONFIGURATION"
 TARGETS = {"ends": [1, 2, 4], "cancelled": [3, 4], "retargeted": [3, 4]}
@@ -122,13 +122,3 @@ def label(kafka: KafkaRacks, name: str, rack: str) -> None:
     changed = [f"broker.rack={rack}" if line.startswith("broker.rack=") else line for line in lines]
     node.host.write(node.properties_file, "\n".join(changed) + "\n")
     kafka.kafka.start(name)
-
-
-def cancelled(kafka: KafkaRacks, topic: str, replicas: list[int]) -> str:
-    """Cancel the reassignment of partition 0 with the tool; return its output."""
-    node = kafka.node("a1")
-    file = f"{node.properties_file}.reassignment.json"
-    moves = {"version": 1, "partitions": [{"topic": topic, "partition": 0, "replicas": replicas}]}
-    node.host.write(file, json.dumps(moves))
-    done = kafka.try_tool("kafka-reassign-partitions.sh", "--cancel", "--reassignment-json-file", file)
-    return done.out + done.err

@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  *                   followers that lack an acknowledged one
  * @param topics     the topics with such or with recent early writes, up to {@link #MAX_TOPICS}
  * @param unanswered those of them with recent writes with acks=0, up to the same number
- * @param hasAcks    false if all those writes had acks=0. The broker then acknowledges none early, as with a promise.
+ * @param hasAcks    false if all those writes had acks=0. Its first early acknowledgement then waits for an answer.
  * @param isUnclean  the broker's own default of unclean.leader.election.enable
  */
 public record AckReport(long sequence, boolean promises, Map<TopicIdPartition, List<Integer>> exposed,

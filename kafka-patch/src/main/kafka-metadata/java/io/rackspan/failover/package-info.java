@@ -88,15 +88,15 @@
  *     fenced. A replica outside the ISR may never catch up.</li>
  * <li>Every electable replica counts, not only the successor. Reason: the successor does not learn which records were
  *     acknowledged, so its own move would not wait.</li>
- * <li>A shutdown ends the electability of lacking replicas outside the ISR. Reason: the broker stops anyway, and one of
- *     them may return first.</li>
+ * <li>A shutdown and the end of a reassignment end the electability of lacking replicas outside the ISR. Reason:
+ *     neither can be refused, and one of those replicas may be the next to run.</li>
  * <li>Writes with {@code acks=0} are not awaited. Reason: they continue, so a slow follower would lack more.</li>
- * <li>A requested election fails for the partition after at most half of its timeout, and the automatic one skips it
- *     until its next round. Reason: the other partitions must not wait.</li>
+ * <li>A requested election, or a cancellation that removes the leader, fails for the partition after at most half of
+ *     its timeout. Automatic balancing skips it until its next round. Reason: the other partitions must not wait.</li>
  * <li>A forced {@link io.rackspan.failover.DrainMark} lifts all but the first 4 s. Reason: it is the operator's way out
  *     of a cut link.</li>
- * <li>A broker without contact reports promises only when asked, but its first acknowledgement waits all the same.
- *     Reason: the controller moves a broker without early writes at once.</li>
+ * <li>A broker without contact reports promises only when asked, but its first acknowledgement waits all the same,
+ *     for up to 9 s. Reason: the controller moves a broker without early writes at once.</li>
  * <li>A new controller moves no leader until it has the broker's report or recorded promise.</li>
  * </ul>
  */

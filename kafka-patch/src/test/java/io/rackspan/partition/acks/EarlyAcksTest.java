@@ -161,6 +161,19 @@ final class EarlyAcksTest extends StalledFollowerTest {
         assertEquals(Errors.NONE, error(first));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void onlyAPromiseOutlastsTheSession(boolean promises) {
+        settings = promises ? FailoverSettings.DEFAULT : FailoverSettings.OFF;
+        report();
+        CompletableFuture<PartitionResponse> first = broker.produce(1);
+        report();
+        broker.time.sleep(EarlyAcks.REPORT_WAIT_MS - 1);
+        assertFalse(first.isDone());
+        broker.time.sleep(2);
+        assertEquals(!promises, first.isDone());
+    }
+
     @Test
     void nothingWaitsBelowLevel3() {
         broker.publish(LeaderFixture.level(2));

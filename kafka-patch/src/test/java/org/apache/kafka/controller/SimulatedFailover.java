@@ -71,6 +71,13 @@ public final class SimulatedFailover {
         return Errors.forCode(response.replicaElectionResults().get(0).partitionResult().get(0).errorCode());
     }
 
+    /** An operator cancels a reassignment, with a wait that is over at once. Returns the result. */
+    public Errors cancelInNoTime(int index) {
+        return Errors.forCode(reassigned.alter(SimulatedRequests.reassign(index, List.of()).setTimeoutMs(0),
+            attempt -> CompletableFuture.completedFuture(controller.commit(attempt.get())))
+            .join().responses().get(0).partitions().get(0).errorCode());
+    }
+
     /** Precedes the controller's processing of a heartbeat. */
     public void review(BrokerHeartbeatRequestData heartbeat) {
         failover.review(heartbeat);

@@ -25,10 +25,10 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -84,22 +84,26 @@ final class PlannedElections {
             Uuid topic = partitions.getTopicId(name.topic());
             if (topic != null && held.contains(new TopicIdPartition(topic, name.partition()))) {
                 attempt.pending().remove(name);
-                outcome.setErrorCode(Errors.PREFERRED_LEADER_NOT_AVAILABLE.code()).setErrorMessage("The election of "
-                    + name + " could lose records, because " + DrainMark.REFUSAL + ". Repeat it when they have caught "
-                    + "up, or discard the records with kafka-racks.sh drain --force.");
+                outcome.setErrorCode(Errors.PREFERRED_LEADER_NOT_AVAILABLE.code())
+                    .setErrorMessage(refusal("election of " + name));
             }
         });
         return ControllerResult.of(without(result.records(), held), attempt);
     }
 
-    private static List<ApiMessageAndVersion> without(List<ApiMessageAndVersion> records, Set<TopicIdPartition> held) {
+    static String refusal(String move) {
+        return "The " + move + " could lose records, because " + DrainMark.REFUSAL + ". Repeat it when they have "
+            + "caught up, or discard the records with kafka-racks.sh drain --force.";
+    }
+
+    static List<ApiMessageAndVersion> without(List<ApiMessageAndVersion> records, Set<TopicIdPartition> held) {
         return records.stream().filter(each -> !(each.message() instanceof PartitionChangeRecord change
             && held.contains(new TopicIdPartition(change.topicId(), change.partitionId())))).toList();
     }
 
     /** Submits the operation until it has a response. */
-    private static CompletableFuture<RequestedElections.Attempt> repeat(
-            Supplier<ControllerResult<RequestedElections.Attempt>> operation, RequestedElections.Submit submit) {
+    static <T> CompletableFuture<T> repeat(Supplier<ControllerResult<T>> operation,
+                                           Function<Supplier<ControllerResult<T>>, CompletableFuture<T>> submit) {
         return submit.apply(operation).thenCompose(made -> made != null ? CompletableFuture.completedFuture(made)
             : CompletableFuture.runAsync(() -> { },
                     CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS, Runnable::run))
@@ -132,46 +136,43 @@ final class PlannedElections {
             long waitedMs = nowMs - stoppingSinceMs.computeIfAbsent(broker, id -> nowMs);
             if (!hasWaited(ledBy(broker), waitedMs)) {
                 heartbeat.setWantShutDown(false);
-            } else if (!withoutLacking(broker).isEmpty()) {
+            } else if (!beforeShutdown(broker).isEmpty()) {
                 heartbeat.setWantShutDown(false);
                 LOG.warn("Broker {} is stopping, but replicas outside the ISR lack records that it has acknowledged "
                     + "with acks=1. They stop being electable, so partitions may wait for its return.", broker);
-                changes.accept(() -> ControllerResult.of(withoutLacking(broker), null));
+                changes.accept(() -> ControllerResult.of(beforeShutdown(broker), null));
             }
         }
     }
 
-    /** The changes that treat the lacking replicas of a broker's partitions as if they had restarted uncleanly. */
-    private List<ApiMessageAndVersion> withoutLacking(int broker) {
-        return ledBy(broker).stream().flatMap(id -> withoutLacking(id).stream()).toList();
+    private List<ApiMessageAndVersion> beforeShutdown(int broker) {
+        return held(ledBy(broker)).stream().flatMap(id -> withoutLacking(id).build().stream()).toList();
     }
 
-    private Optional<ApiMessageAndVersion> withoutLacking(TopicIdPartition id) {
+    /** A change that treats the lacking replicas outside the ISR as if they had restarted uncleanly. */
+    PartitionChangeBuilder withoutLacking(TopicIdPartition id) {
         PartitionRegistration partition = partition(id);
         List<Integer> absent = lacking(id).filter(each -> !Replicas.contains(partition.isr, each)).boxed().toList();
         Electable electable = partition.electable;
         for (int replica : absent) {
             electable = electable.withUnclean(replica);
         }
-        return absent.isEmpty() ? Optional.empty() : partitions.changeOf(id, partition, replica -> true)
-            .setUncleanShutdownReplicas(absent).setTargetElectable(electable).build();
+        return partitions.changeOf(id, partition, replica -> true)
+            .setUncleanShutdownReplicas(absent.isEmpty() ? null : absent).setTargetElectable(electable);
     }
 
     private List<TopicIdPartition> ledBy(int broker) {
         return new LeaderMoves(partitions).ledBy(broker);
     }
 
-    /** Prepares the move of this leader, and returns true if it is due and loses nothing. */
-    boolean mayMove(TopicIdPartition id, long waitedMs) {
-        return hasWaited(List.of(id), waitedMs) && lacking(id).findAny().isEmpty();
-    }
-
-    private boolean hasWaited(List<TopicIdPartition> ids, long waitedMs) {
+    /** Prepares the moves of these leaders, and returns true once no member of an ISR lacks a record. */
+    boolean hasWaited(List<TopicIdPartition> ids, long waitedMs) {
         return prepare(ids, waitedMs)
             && ids.stream().allMatch(id -> lacking(id).noneMatch(each -> Replicas.contains(partition(id).isr, each)));
     }
 
-    private Set<TopicIdPartition> held(List<TopicIdPartition> ids) {
+    /** The partitions whose leader must not move now. */
+    Set<TopicIdPartition> held(List<TopicIdPartition> ids) {
         return ids.stream().filter(id -> lacking(id).findAny().isPresent()).collect(Collectors.toSet());
     }
 

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package org.apache.kafka.controller;
 
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
 import org.apache.kafka.common.metadata.PartitionChangeRecord;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.utils.Time;
 import org.apache.kafka.metadata.PartitionRegistration;
 import org.apache.kafka.metadata.Replicas;
@@ -12,13 +16,22 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
  * Delays the end of a reassignment that removes the leader, as {@link PlannedElections} delays elections. The leader's
- * heartbeats then end it. The metadata shows what is left to do, so a later controller continues.
+ * heartbeats then end it. The metadata shows what is left to do, so a later controller continues. A cancellation
+ * that removes the leader is delayed or refused like an election.
  */
 final class ReassignedLeaders {
+
+    /** Runs an operation in the controller thread and commits its records. */
+    interface Submit extends Function<Supplier<ControllerResult<AlterPartitionReassignmentsResponseData>>,
+        CompletableFuture<AlterPartitionReassignmentsResponseData>> { }
 
     private final ReplicationControlManager partitions;
     private final EarlyFailover failover;
@@ -36,7 +49,42 @@ final class ReassignedLeaders {
     /** Call it when nothing else delays the end, because the leader's writes wait for replication from then on. */
     private boolean mayLeave(TopicIdPartition id) {
         long nowMs = time.hiResClockMs();
-        return failover.planned().mayMove(id, nowMs - waitingSinceMs.computeIfAbsent(id, key -> nowMs));
+        return failover.planned().hasWaited(List.of(id), nowMs - waitingSinceMs.computeIfAbsent(id, key -> nowMs));
+    }
+
+    /** Serves a request. Any thread may call it. */
+    CompletableFuture<AlterPartitionReassignmentsResponseData> alter(AlterPartitionReassignmentsRequestData request,
+                                                                     Submit submit) {
+        long startMs = time.hiResClockMs();
+        return PlannedElections.repeat(() -> {
+            long waitedMs = time.hiResClockMs() - startMs;
+            List<TopicIdPartition> ids = deposed(request);
+            return failover.planned().hasWaited(ids, waitedMs) || waitedMs >= request.timeoutMs() / 2
+                ? reject(partitions.alterPartitionReassignments(request), failover.planned().held(ids))
+                : ControllerResult.of(List.of(), null);
+        }, submit);
+    }
+
+    /** The partitions whose reassignment has added their leader, and is to be cancelled. */
+    private List<TopicIdPartition> deposed(AlterPartitionReassignmentsRequestData request) {
+        return request.topics().stream().filter(topic -> partitions.getTopicId(topic.name()) != null)
+            .flatMap(topic -> topic.partitions().stream().filter(each -> each.replicas() == null)
+                .map(each -> new TopicIdPartition(partitions.getTopicId(topic.name()), each.partitionIndex())))
+            .filter(id -> partition(id) != null
+                && Replicas.contains(partition(id).addingReplicas, partition(id).leader)).toList();
+    }
+
+    private ControllerResult<AlterPartitionReassignmentsResponseData> reject(
+            ControllerResult<AlterPartitionReassignmentsResponseData> result, Set<TopicIdPartition> held) {
+        result.response().responses().forEach(topic -> topic.partitions().forEach(outcome -> {
+            Uuid id = partitions.getTopicId(topic.name());
+            if (id != null && outcome.errorCode() == Errors.NONE.code()
+                    && held.contains(new TopicIdPartition(id, outcome.partitionIndex()))) {
+                outcome.setErrorCode(Errors.INVALID_REPLICA_ASSIGNMENT.code()).setErrorMessage(PlannedElections
+                    .refusal("cancellation for " + topic.name() + "-" + outcome.partitionIndex()));
+            }
+        }));
+        return ControllerResult.atomicOf(PlannedElections.without(result.records(), held), result.response());
     }
 
     /** Follows a broker's heartbeat. */
@@ -62,7 +110,7 @@ final class ReassignedLeaders {
 
     /** With an electable set, the change may only move the leader. Its successor then ends the reassignment. */
     private Optional<ApiMessageAndVersion> end(TopicIdPartition id) {
-        return partitions.changeOf(id, partition(id), replica -> true).setLeaderMayLeave(this::mayLeave).build()
+        return failover.planned().withoutLacking(id).setLeaderMayLeave(this::mayLeave).build()
             .filter(change -> ((PartitionChangeRecord) change.message()).leader() >= 0);
     }
 

@@ -47,7 +47,8 @@ import scala.Tuple2;
  * <p>Without such writes, or when the controller asks, heartbeats <em>promise</em> to acknowledge none, and the
  * controller may move leaders. The next such write ends the promise. It is acknowledged when it is replicated, or when
  * the controller has answered a heartbeat without the promise and this broker has applied the moves up to that answer.
- * The first acknowledged write waits in the same way without a promise, because planned moves rely on its absence.
+ * Without a promise, planned moves still rely on the absence of acknowledged writes. The first one then waits in the
+ * same way, for at most {@link #REPORT_WAIT_MS}.
  *
  * <p>Thread-safe. Nothing that is called under the monitor takes a partition's lock, which a hung disk can block.
  */
@@ -64,6 +65,9 @@ public final class EarlyAcks implements MetadataPublisher {
 
     /** The time between heartbeats while the controller waits for a promise. */
     static final long ASKED_PERIOD_MS = 100;
+
+    /** Kafka's default session. A broker without an answer for that long has failed, or no controller is active. */
+    static final long REPORT_WAIT_MS = 9000;
 
     private static final long NEVER = Long.MAX_VALUE;
     private static final Tuple2<Object, Errors> DONE = new Tuple2<>(true, Errors.NONE);
@@ -99,8 +103,11 @@ public final class EarlyAcks implements MetadataPublisher {
     private long appliedOffset = -1;
     /** Early acknowledgements need the metadata up to this offset. */
     private long requiredOffset = -1;
-    /** True if the last heartbeat had the promise, or denied that any write was acknowledged early. */
-    private boolean isBound;
+    /** The same after a heartbeat that denied any early acknowledgement, but only until the deadline. */
+    private long reportedOffset = -1;
+    private long reportDeadlineMs = Long.MIN_VALUE;
+    /** True if the last heartbeat had the promise. */
+    private boolean hasPromised;
     private boolean isAsked;
     /** What the last heartbeat has denied. The controller would move leaders at once, so it must learn of a change. */
     private boolean hasDeniedWrites;
@@ -149,12 +156,17 @@ public final class EarlyAcks implements MetadataPublisher {
     }
 
     private synchronized boolean admit(Partition partition, long end) {
-        boolean isOpen = appliedOffset >= requiredOffset;
+        boolean isOpen = isOpen();
         note(partition, isOpen ? end : 0, true);
         if (!isOpen) {
             waiting.add(partition.topicPartition());
         }
         return isOpen;
+    }
+
+    private boolean isOpen() {
+        return appliedOffset >= requiredOffset
+            && (appliedOffset >= reportedOffset || time.hiResClockMs() >= reportDeadlineMs);
     }
 
     private synchronized void note(Partition partition, long end, boolean hasAck) {
@@ -168,9 +180,13 @@ public final class EarlyAcks implements MetadataPublisher {
             known.unansweredUntilMs = nowMs + UNACKNOWLEDGED_MEMORY_MS;
         }
         known.untilMs = Math.max(known.unansweredUntilMs, nowMs + MEMORY_MS);
-        if (hasAck ? hasDeniedAcks : hasDeniedWrites) {
+        boolean isFirstAck = hasAck && reportDeadlineMs == NEVER;
+        if (isFirstAck) {
+            reportDeadlineMs = nowMs + REPORT_WAIT_MS;
+            scheduler.scheduleOnce("early-acks-deadline", this::wakeIfOpen, REPORT_WAIT_MS + 1);
+        }
+        if (isFirstAck || hasDeniedWrites) {
             hasDeniedWrites = false;
-            hasDeniedAcks &= !hasAck;
             host.heartbeatNow.run();
         }
     }
@@ -183,15 +199,18 @@ public final class EarlyAcks implements MetadataPublisher {
         long nowMs = time.hiResClockMs();
         written.entrySet().removeIf(each -> nowMs >= each.getValue().untilMs && !isExposed(each));
         boolean reports = Rule.EARLY_FAILOVER.isAvailable(RackRules.orNone(host.rules.get()).level());
-        boolean promises = isAsked || written.isEmpty() && !ContactReport.in(heartbeat).settings().isOff();
+        hasPromised = reports && (isAsked || written.isEmpty() && !ContactReport.in(heartbeat).settings().isOff());
         hasDeniedWrites = reports && written.isEmpty();
         hasDeniedAcks = reports && written.values().stream().noneMatch(each -> each.hasAck);
-        isBound = reports && promises || hasDeniedAcks;
-        if (isBound) {
+        if (hasPromised) {
             requiredOffset = NEVER;
         }
+        if (hasDeniedAcks) {
+            reportedOffset = NEVER;
+            reportDeadlineMs = NEVER;
+        }
         if (reports) {
-            new AckReport(sequence++, promises, promises ? exposed() : Map.of(), topics(any -> true),
+            new AckReport(sequence++, hasPromised, hasPromised ? exposed() : Map.of(), topics(any -> true),
                 topics(each -> nowMs < each.unansweredUntilMs), !hasDeniedAcks, host.isUnclean.getAsBoolean())
                 .into(heartbeat);
         }
@@ -238,10 +257,13 @@ public final class EarlyAcks implements MetadataPublisher {
     public synchronized void answered(BrokerHeartbeatResponseData response) {
         AckAnswer answer = AckAnswer.in(response);
         host.controller.setUncleanByDefault(answer.isUnclean());
-        if (!isBound && requiredOffset == NEVER) {
+        if (!hasPromised && requiredOffset == NEVER) {
             requiredOffset = answer.offset();
-            wakeIfOpen();
         }
+        if (!hasDeniedAcks && reportedOffset == NEVER) {
+            reportedOffset = answer.offset();
+        }
+        wakeIfOpen();
         if (answer.wantsPromise() != isAsked) {
             host.heartbeatNow.run();
         } else if (isAsked && !isScheduled) {
@@ -273,8 +295,8 @@ public final class EarlyAcks implements MetadataPublisher {
         // The inherited method may throw any exception.
     }
 
-    private void wakeIfOpen() {
-        if (appliedOffset >= requiredOffset && !waiting.isEmpty()) {
+    private synchronized void wakeIfOpen() {
+        if (isOpen() && !waiting.isEmpty()) {
             List<TopicPartition> due = List.copyOf(waiting);
             waiting.clear();
             scheduler.scheduleOnce("early-acks", () -> due.forEach(host.wake), 0);
