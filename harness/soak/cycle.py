@@ -1,7 +1,7 @@
 """One evaluated run: load on a topic of its own, faults, healing, and everything read back for the checker."""
 
 from collections.abc import Callable, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, nullcontext, suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -10,8 +10,9 @@ from harness.admin.cluster_defaults import default_of
 from harness.admin.topics import MIN_RACKS, MIN_REPLICAS, Topics
 from harness.backends.host import ProcessState
 from harness.cluster.kafka_cluster import KafkaCluster
+from harness.common.errors import RackspanError
 from harness.common.progress import Progress
-from harness.common.wait import Pending, wait_for
+from harness.common.wait import Pending, WaitTimeout, wait_for
 from harness.load.client import LoadClient
 from harness.load.command import Produce
 from harness.load.load_clients import LoadClients, load_clients
@@ -30,6 +31,14 @@ from harness.soak.variants import Variant
 # Short transactions share their requests to the coordinator and their marker requests, and one is always ending.
 SHORT_TRANSACTION_PRODUCERS = 11
 _CLEANUPS: tuple[Cleanup, ...] = ("", "delete", "compact")  # of a cycle's topic and its `cleaned_topics`
+
+
+class WritesStalled(RackspanError):
+    """A producer did not continue after the healing. The run folder has what could still be read."""
+
+    def __init__(self, cause: WaitTimeout, run: Path) -> None:
+        super().__init__(cause.what, observed=cause.observed, do=cause.do, code=cause.code)
+        self.run = run
 
 
 def run_cycle(
@@ -93,20 +102,27 @@ def run_cycle(
                     read_timeline(cluster, run, names)
                     raise
             cluster.wait_in_sync()
-            with run.phase("healed"), progress.step("writes after healing"):
-                moves_on(producers[0], _acked(producers[0]), enough)
-                commits(*producers)
-            load.stop()
-            with progress.step("replicas read"):
-                for topic, cleanup in zip(names, _CLEANUPS, strict=False):
-                    file_and_compare(cluster, run, topic, assignment, cleanup)
-                # Last: by now the high watermark has come to the end of the logs.
-                load.read_back(name, cluster, "read_committed")
-                if saturation:
-                    load.read_back(cleaned_topics(name)[1], cluster, "read_committed")
+            stall = None
+            try:
+                with run.phase("healed"), progress.step("writes after healing"):
+                    moves_on(producers[0], _acked(producers[0]), enough)
+                    commits(*producers)
+            except WaitTimeout as e:
+                stall = e
+            with suppress(RackspanError) if stall else nullcontext():
+                load.stop()
+                with progress.step("replicas read"):
+                    for topic, cleanup in zip(names, _CLEANUPS, strict=False):
+                        file_and_compare(cluster, run, topic, assignment, cleanup)
+                    # Last: by now the high watermark has come to the end of the logs.
+                    load.read_back(name, cluster, "read_committed")
+                    if saturation:
+                        load.read_back(cleaned_topics(name)[1], cluster, "read_committed")
         note_disk_checks(run, name, kept)
         with progress.step("metadata log read"):
             read_timeline(cluster, run, names)
+    if stall:
+        raise WritesStalled(stall, run.path)
     return run.path
 
 

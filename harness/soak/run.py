@@ -19,7 +19,7 @@ from harness.load.load_clients import resident_of
 from harness.load.resident import ResidentClient
 from harness.soak.checker_process import CheckerProcess, checker_version
 from harness.soak.compared_replicas import comparisons_in
-from harness.soak.cycle import run_cycle
+from harness.soak.cycle import WritesStalled, run_cycle
 from harness.soak.disk_copies import disk_checks_in
 from harness.soak.disks import complete_racks, is_mounted, mount_all
 from harness.soak.inject import act
@@ -119,6 +119,11 @@ def run_soak(
                 )
             except NeedsOperator as e:
                 stuck = Cycle.stuck(number, e.run, faults, e.partitions)
+            except WritesStalled as e:  # Lost records can stop producers, and are then the finding to report.
+                with suppress(RackspanError):
+                    stuck = Cycle(number, e.run.name, faults, evaluate(e.run).result())
+                if stuck is None or not stuck.verdict["counts"]:
+                    raise
             finally:
                 if waiting is not None:
                     _evaluated(soak, out, waiting, progress)
