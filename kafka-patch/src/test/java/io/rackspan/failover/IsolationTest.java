@@ -220,7 +220,7 @@ final class IsolationTest {
     @Test
     void aLoweredMinimumKeepsTheLeader() {
         cluster = new TimedCluster("aabc", ALL);
-        cluster.controller.setClusterDefault(2);
+        cluster.controller.setClusterDefault("min.insync.racks", "2");
         cluster.controller.setting("min.insync.racks", "1");
         isolateRackA();
         assertElectedAfter(LONG_MS);

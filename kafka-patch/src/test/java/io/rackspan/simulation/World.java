@@ -148,7 +148,7 @@ final class World {
 
     /** Sets the cluster default, and removes the topic's own value if asked to. Returns false if that is refused. */
     boolean setDefault(int minRacks, boolean alone) {
-        if (controller.level() == 0 || !controller.setClusterDefault(minRacks))
+        if (controller.level() == 0 || !controller.setClusterDefault("min.insync.racks", String.valueOf(minRacks)))
             return false;
         defaultRacks = minRacks;
         noteSettings(settings.minReplicas());

@@ -280,12 +280,7 @@ public final class SimulatedController {
         return alter(RESOURCE, name, value);
     }
 
-    /** Sets the cluster default of min.insync.racks. Returns false if that is refused. */
-    public boolean setClusterDefault(int minRacks) {
-        return alter(new ConfigResource(ConfigResource.Type.BROKER, ""), TopicConfig.MIN_IN_SYNC_RACKS_CONFIG, "" + minRacks);
-    }
-
-    /** Sets another cluster default. Returns false if that is refused. */
+    /** Sets a cluster default. Returns false if that is refused. */
     public boolean setClusterDefault(String name, String value) {
         return alter(new ConfigResource(ConfigResource.Type.BROKER, ""), name, value);
     }
