@@ -36,6 +36,25 @@ class OnlyCopy(RackTest):
             kafka.kafka.start("a1")
             values.expect_logs(kafka, logs)
 
+    def test_a_leader_remembers_its_records_after_a_crash(self) -> None:
+        with self.racks(self.spec(RACKS), [expect.OVERTAKEN], shared=False) as kafka:
+            logs = {}
+            for topic in ("kept", "complete"):
+                self.topics(kafka).create(topic, [[1, 2]], min_insync_replicas=2, min_insync_racks=1)
+                logs[topic] = values.write(kafka, topic, "both", 5)
+            kafka.kafka.stop("b1")
+            logs["kept"] += values.write(kafka, "kept", "one", 5, acks="1")
+            for _ in range(2):
+                kafka.kafka.kill("a1")
+                kafka.kafka.start("a1")
+                wait_for("broker 1 to lead", partial(is_led, kafka, "kept", 1), SECONDS)
+            kafka.kafka.stop("a1", seconds=SECONDS)
+            kafka.kafka.start("b1")
+            wait_for("broker 2 to lead", partial(is_led, kafka, "complete", 2), SECONDS)
+            assert is_led(kafka, "kept", 2) is not True, "the follower was elected without the records"
+            kafka.kafka.start("a1")
+            values.expect_logs(kafka, logs)
+
     @needs_networks
     def test_only_a_forced_drain_crosses_a_cut_link(self) -> None:
         spec = self.spec(RACKS, backend="netns", settings={"replica.lag.time.max.ms": 5000})

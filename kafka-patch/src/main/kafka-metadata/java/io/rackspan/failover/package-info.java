@@ -96,7 +96,9 @@
  * <li>A forced {@link io.rackspan.failover.DrainMark} lifts all but the first 4 s. Reason: it is the operator's way out
  *     of a cut link.</li>
  * <li>A broker without contact reports promises only when asked, but its first acknowledgement waits all the same,
- *     for up to 9 s. Reason: the controller moves a broker without early writes at once.</li>
+ *     for up to a session. Reason: the controller moves a broker without early writes at once.</li>
+ * <li>A broker marks each log that has early acknowledgements, and after a restart counts its records above the high
+ *     watermark. Reason: it can return as the leader, with records that outlived the failure.</li>
  * <li>A new controller moves no leader until it has the broker's report or recorded promise.</li>
  * </ul>
  */

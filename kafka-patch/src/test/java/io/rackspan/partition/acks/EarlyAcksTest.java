@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+import java.io.File;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +30,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 /** A leader keeps its promise to acknowledge nothing that a failover could lose. Both minimums are 1. */
 final class EarlyAcksTest extends StalledFollowerTest {
+
+    private static final long SESSION_MS = 18_000;
 
     private EarlyAcks acks;
     private FailoverSettings settings = FailoverSettings.DEFAULT;
@@ -49,7 +52,7 @@ final class EarlyAcksTest extends StalledFollowerTest {
 
     /** The controller has written this many records that the broker has yet to apply. */
     private void answer(int ahead, boolean wantsPromise) {
-        acks.answered(new AckAnswer(broker.cache.currentImage().offset() + ahead, wantsPromise, false)
+        acks.answered(new AckAnswer(broker.cache.currentImage().offset() + ahead, wantsPromise, false, SESSION_MS)
             .into(new BrokerHeartbeatResponseData()));
         applied();
     }
@@ -131,6 +134,59 @@ final class EarlyAcksTest extends StalledFollowerTest {
     }
 
     @Test
+    void recordCountsWhileThePartitionHasNoLeader() {
+        broker.produce(1);
+        broker.publish(broker.electing(-1));
+        broker.time.sleep(10 * EarlyAcks.MEMORY_MS);
+        assertEquals(List.of(List.of(1, 2, 3)), lackingWhenAsked());
+    }
+
+    private List<List<Integer>> lackingWhenAsked() {
+        report();
+        answer(0, true);
+        return List.copyOf(report().exposed().values());
+    }
+
+    private void restart() {
+        acks = broker.replicas.watchEarlyAcks(() -> hurried++);
+        acks.inherit(List.of(broker.partition()).iterator());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, -2, 0, -1})
+    void nextProcessCountsOnlyAcknowledgedRecords(int mode) {
+        broker.produce(mode);
+        fetch(2);
+        restart();
+        restart();
+        assertEquals(mode == 1 || mode == -2 ? List.of(List.of(3)) : List.of(), lackingWhenAsked());
+        fetch(3);
+        assertTrue(report().allowsFailover());
+    }
+
+    @Test
+    void startWithoutUnreplicatedRecordsForgetsTheAcknowledgements() {
+        broker.produce(1);
+        fetch(2, 3);
+        restart();
+        broker.produce(-1);
+        restart();
+        assertTrue(report().allowsFailover());
+    }
+
+    @Test
+    void markFollowsALogToAnotherDirectory() {
+        broker.produce(1);
+        var log = broker.partition().localLogOrException();
+        assertTrue(new File(log.dir(), EarlyAckMark.FILE_NAME).delete());
+        log.renameDir(log.dir().getName() + "0", true);
+        report();
+        broker.time.sleep(1);
+        restart();
+        assertEquals(List.of(List.of(2, 3)), lackingWhenAsked());
+    }
+
+    @Test
     void safeWritesKeepThePromise() {
         report();
         broker.produce(-1);
@@ -166,9 +222,10 @@ final class EarlyAcksTest extends StalledFollowerTest {
     void onlyAPromiseOutlastsTheSession(boolean promises) {
         settings = promises ? FailoverSettings.DEFAULT : FailoverSettings.OFF;
         report();
+        answer(0, false);
         CompletableFuture<PartitionResponse> first = broker.produce(1);
         report();
-        broker.time.sleep(EarlyAcks.REPORT_WAIT_MS - 1);
+        broker.time.sleep(SESSION_MS - 1);
         assertFalse(first.isDone());
         broker.time.sleep(2);
         assertEquals(!promises, first.isDone());
@@ -179,6 +236,7 @@ final class EarlyAcksTest extends StalledFollowerTest {
         broker.publish(LeaderFixture.level(2));
         assertEquals(AckReport.NONE, report());
         assertEquals(Errors.NONE, error(broker.produce(1)));
+        assertFalse(new File(broker.partition().localLogOrException().dir(), EarlyAckMark.FILE_NAME).exists());
     }
 
     @Test

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Holds back the actions that could lose a record which Kafka keeps. A leader moves only while its broker's
@@ -95,7 +96,8 @@ final class FailoverHolds {
             askedUntilMs.put(id, nowMs + REQUEST_MS);
         }
         if (hasReport) {
-            new AckAnswer(offset, nowMs < askedUntilMs.getOrDefault(id, nowMs), isUncleanByDefault).into(heartbeat);
+            new AckAnswer(offset, nowMs < askedUntilMs.getOrDefault(id, nowMs), isUncleanByDefault,
+                TimeUnit.NANOSECONDS.toMillis(managers.brokers().sessionTimeoutNs)).into(heartbeat);
         }
         boolean allows = hasPromised(id);
         // Other controllers may remember promises that this one has never seen.

@@ -37,7 +37,7 @@ import java.util.stream.IntStream;
  * Delays preferred elections and controlled shutdowns until the writes that the leaders have acknowledged early are
  * replicated. After {@link #WAIT_MS}, a move waits only while a member of the ISR lacks acknowledged records. An
  * election is also refused if an electable replica outside the ISR lacks one. A shutdown cannot be refused, so that
- * replica stops being electable. Used by the controller's event thread, except for {@link #before}.
+ * replica stops being electable. Used by the controller's event thread, except for requests.
  */
 final class PlannedElections {
 
@@ -69,12 +69,27 @@ final class PlannedElections {
             return submit;
         }
         long startMs = time.hiResClockMs();
-        return attempt -> repeat(() -> {
+        return attempt -> afterWait(() -> movable(named(request)), startMs, request.timeoutMs(),
+            held -> reject(attempt.get(), held), submit);
+    }
+
+    /**
+     * Submits a request's move when it has waited, but after half of its timeout at most. Any thread may call it.
+     *
+     * @param move gets the partitions that it must leave alone
+     */
+    <T> CompletableFuture<T> afterWait(Supplier<List<TopicIdPartition>> moved, long startMs, int timeoutMs,
+                                       Function<Set<TopicIdPartition>, ControllerResult<T>> move,
+                                       Function<Supplier<ControllerResult<T>>, CompletableFuture<T>> submit) {
+        return submit.apply(() -> {
             long waitedMs = time.hiResClockMs() - startMs;
-            List<TopicIdPartition> ids = movable(named(request));
-            return hasWaited(ids, waitedMs) || waitedMs >= request.timeoutMs() / 2 ? reject(attempt.get(), held(ids))
+            List<TopicIdPartition> ids = moved.get();
+            return hasWaited(ids, waitedMs) || waitedMs >= timeoutMs / 2 ? move.apply(held(ids))
                 : ControllerResult.of(List.of(), null);
-        }, submit);
+        }).thenCompose(made -> made != null ? CompletableFuture.completedFuture(made)
+            : CompletableFuture.runAsync(() -> { },
+                    CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS, Runnable::run))
+                .thenCompose(delayed -> afterWait(moved, startMs, timeoutMs, move, submit)));
     }
 
     private ControllerResult<RequestedElections.Attempt> reject(ControllerResult<RequestedElections.Attempt> result,
@@ -99,15 +114,6 @@ final class PlannedElections {
     static List<ApiMessageAndVersion> without(List<ApiMessageAndVersion> records, Set<TopicIdPartition> held) {
         return records.stream().filter(each -> !(each.message() instanceof PartitionChangeRecord change
             && held.contains(new TopicIdPartition(change.topicId(), change.partitionId())))).toList();
-    }
-
-    /** Submits the operation until it has a response. */
-    static <T> CompletableFuture<T> repeat(Supplier<ControllerResult<T>> operation,
-                                           Function<Supplier<ControllerResult<T>>, CompletableFuture<T>> submit) {
-        return submit.apply(operation).thenCompose(made -> made != null ? CompletableFuture.completedFuture(made)
-            : CompletableFuture.runAsync(() -> { },
-                    CompletableFuture.delayedExecutor(RETRY_MS, TimeUnit.MILLISECONDS, Runnable::run))
-                .thenCompose(delayed -> repeat(operation, submit)));
     }
 
     /** Kafka's periodic balancing of leaders. A result of true has it run again at once. */
@@ -172,7 +178,7 @@ final class PlannedElections {
     }
 
     /** The partitions whose leader must not move now. */
-    Set<TopicIdPartition> held(List<TopicIdPartition> ids) {
+    private Set<TopicIdPartition> held(List<TopicIdPartition> ids) {
         return ids.stream().filter(id -> lacking(id).findAny().isPresent()).collect(Collectors.toSet());
     }
 

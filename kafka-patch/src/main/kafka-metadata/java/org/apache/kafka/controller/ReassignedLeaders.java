@@ -55,14 +55,8 @@ final class ReassignedLeaders {
     /** Serves a request. Any thread may call it. */
     CompletableFuture<AlterPartitionReassignmentsResponseData> alter(AlterPartitionReassignmentsRequestData request,
                                                                      Submit submit) {
-        long startMs = time.hiResClockMs();
-        return PlannedElections.repeat(() -> {
-            long waitedMs = time.hiResClockMs() - startMs;
-            List<TopicIdPartition> ids = deposed(request);
-            return failover.planned().hasWaited(ids, waitedMs) || waitedMs >= request.timeoutMs() / 2
-                ? reject(partitions.alterPartitionReassignments(request), failover.planned().held(ids))
-                : ControllerResult.of(List.of(), null);
-        }, submit);
+        return failover.planned().afterWait(() -> deposed(request), time.hiResClockMs(), request.timeoutMs(),
+            held -> reject(partitions.alterPartitionReassignments(request), held), submit);
     }
 
     /** The partitions whose reassignment has added their leader, and is to be cancelled. */

@@ -28,8 +28,10 @@ import io.rackspan.metadata.RackRules;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -37,8 +39,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-import scala.Option;
 import scala.Tuple2;
+import scala.jdk.javaapi.OptionConverters;
 
 /**
  * The writes that this broker lets succeed before they are replicated: those with acks=0 or 1, and those with
@@ -48,7 +50,10 @@ import scala.Tuple2;
  * controller may move leaders. The next such write ends the promise. It is acknowledged when it is replicated, or when
  * the controller has answered a heartbeat without the promise and this broker has applied the moves up to that answer.
  * Without a promise, planned moves still rely on the absence of acknowledged writes. The first one then waits in the
- * same way, for at most {@link #REPORT_WAIT_MS}.
+ * same way, for at most a session. A broker without an answer for that long has failed, or no controller is active.
+ *
+ * <p>A write counts until the high watermark covers it, also while this broker does not lead, because it may be elected
+ * again. An {@link EarlyAckMark} extends that to the next process.
  *
  * <p>Thread-safe. Nothing that is called under the monitor takes a partition's lock, which a hung disk can block.
  */
@@ -65,9 +70,6 @@ public final class EarlyAcks implements MetadataPublisher {
 
     /** The time between heartbeats while the controller waits for a promise. */
     static final long ASKED_PERIOD_MS = 100;
-
-    /** Kafka's default session. A broker without an answer for that long has failed, or no controller is active. */
-    static final long REPORT_WAIT_MS = 9000;
 
     private static final long NEVER = Long.MAX_VALUE;
     private static final Tuple2<Object, Errors> DONE = new Tuple2<>(true, Errors.NONE);
@@ -86,11 +88,20 @@ public final class EarlyAcks implements MetadataPublisher {
                        Runnable heartbeatNow) { }
 
     private static final class Written {
+        private final EarlyAckMark mark = new EarlyAckMark();
         private long end;
         private long acknowledgedEnd;
         private boolean hasAck;
         private long untilMs = Long.MIN_VALUE;
         private long unansweredUntilMs = Long.MIN_VALUE;
+
+        private void add(long offset, boolean isAcknowledged) {
+            end = Math.max(end, offset);
+            if (isAcknowledged) {
+                hasAck = true;
+                acknowledgedEnd = Math.max(acknowledgedEnd, offset);
+            }
+        }
     }
 
     private final Host host;
@@ -101,6 +112,7 @@ public final class EarlyAcks implements MetadataPublisher {
     private final Set<TopicPartition> waiting = new HashSet<>();
     private long sequence;
     private long appliedOffset = -1;
+    private long sessionMs = AckAnswer.NONE.sessionMs();
     /** Early acknowledgements need the metadata up to this offset. */
     private long requiredOffset = -1;
     /** The same after a heartbeat that denied any early acknowledgement, but only until the deadline. */
@@ -118,6 +130,16 @@ public final class EarlyAcks implements MetadataPublisher {
         this.host = host;
         this.scheduler = scheduler;
         this.time = time;
+    }
+
+    /** Takes over the writes of the previous process. Call it before the broker is unfenced. */
+    public void inherit(Iterator<Partition> partitions) {
+        partitions.forEachRemaining(partition -> log(partition).filter(EarlyAckMark::inherit)
+            .ifPresent(log -> inherit(partition, log.logEndOffset())));
+    }
+
+    private synchronized void inherit(Partition partition, long end) {
+        written.computeIfAbsent(partition, key -> new Written()).add(end, true);
     }
 
     /** Takes note of a client's appends. Returns true if the response has to wait although acks is 1. */
@@ -140,8 +162,7 @@ public final class EarlyAcks implements MetadataPublisher {
     /** The state of a write with acks=1 that ends before this offset. */
     public Tuple2<Object, Errors> check(Partition partition, long end) {
         boolean isAdmitted = partition.assignmentState().replicas().size() == 1 || admit(partition, end);
-        Option<UnifiedLog> log = partition.log();
-        boolean isDone = isAdmitted || log.isDefined() && log.get().highWatermark() >= end;
+        boolean isDone = isAdmitted || log(partition).filter(log -> log.highWatermark() >= end).isPresent();
         // This comes last, because the metadata that admits the write may have moved the leader.
         if (!partition.isLeader()) {
             return DEPOSED;
@@ -155,13 +176,25 @@ public final class EarlyAcks implements MetadataPublisher {
             && isAboveHighWatermark(partition, end) ? check(partition, end) : state;
     }
 
-    private synchronized boolean admit(Partition partition, long end) {
-        boolean isOpen = isOpen();
-        note(partition, isOpen ? end : 0, true);
-        if (!isOpen) {
-            waiting.add(partition.topicPartition());
+    private boolean admit(Partition partition, long end) {
+        Written known;
+        boolean isOpen;
+        synchronized (this) {
+            isOpen = isOpen();
+            known = note(partition, isOpen ? end : 0, true);
+            if (!isOpen) {
+                waiting.add(partition.topicPartition());
+            }
+        }
+        // Also for a write that waits, so that the thread of its append does it, which a hung disk blocks anyway.
+        if (reports()) {
+            log(partition).ifPresent(known.mark::put);
         }
         return isOpen;
+    }
+
+    private boolean reports() {
+        return Rule.EARLY_FAILOVER.isAvailable(RackRules.orNone(host.rules.get()).level());
     }
 
     private boolean isOpen() {
@@ -169,26 +202,24 @@ public final class EarlyAcks implements MetadataPublisher {
             && (appliedOffset >= reportedOffset || time.hiResClockMs() >= reportDeadlineMs);
     }
 
-    private synchronized void note(Partition partition, long end, boolean hasAck) {
+    private synchronized Written note(Partition partition, long end, boolean hasAck) {
         Written known = written.computeIfAbsent(partition, key -> new Written());
-        known.end = Math.max(known.end, end);
+        known.add(end, hasAck);
         long nowMs = time.hiResClockMs();
-        if (hasAck) {
-            known.hasAck = true;
-            known.acknowledgedEnd = Math.max(known.acknowledgedEnd, end);
-        } else {
+        if (!hasAck) {
             known.unansweredUntilMs = nowMs + UNACKNOWLEDGED_MEMORY_MS;
         }
         known.untilMs = Math.max(known.unansweredUntilMs, nowMs + MEMORY_MS);
         boolean isFirstAck = hasAck && reportDeadlineMs == NEVER;
         if (isFirstAck) {
-            reportDeadlineMs = nowMs + REPORT_WAIT_MS;
-            scheduler.scheduleOnce("early-acks-deadline", this::wakeIfOpen, REPORT_WAIT_MS + 1);
+            reportDeadlineMs = nowMs + sessionMs;
+            scheduler.scheduleOnce("early-acks-deadline", this::wakeIfOpen, sessionMs + 1);
         }
         if (isFirstAck || hasDeniedWrites) {
             hasDeniedWrites = false;
             host.heartbeatNow.run();
         }
+        return known;
     }
 
     /** Adds the {@link AckReport} if the request is a heartbeat, which must have its {@link ContactReport} already. */
@@ -198,7 +229,7 @@ public final class EarlyAcks implements MetadataPublisher {
         }
         long nowMs = time.hiResClockMs();
         written.entrySet().removeIf(each -> nowMs >= each.getValue().untilMs && !isExposed(each));
-        boolean reports = Rule.EARLY_FAILOVER.isAvailable(RackRules.orNone(host.rules.get()).level());
+        boolean reports = reports();
         hasPromised = reports && (isAsked || written.isEmpty() && !ContactReport.in(heartbeat).settings().isOff());
         hasDeniedWrites = reports && written.isEmpty();
         hasDeniedAcks = reports && written.values().stream().noneMatch(each -> each.hasAck);
@@ -213,7 +244,14 @@ public final class EarlyAcks implements MetadataPublisher {
             new AckReport(sequence++, hasPromised, hasPromised ? exposed() : Map.of(), topics(any -> true),
                 topics(each -> nowMs < each.unansweredUntilMs), !hasDeniedAcks, host.isUnclean.getAsBoolean())
                 .into(heartbeat);
+            written.forEach(this::renewMark);
         }
+    }
+
+    /** A log can move to another directory after its last write. */
+    private void renewMark(Partition partition, Written known) {
+        log(partition).filter(log -> isAboveHighWatermark(partition, known.acknowledgedEnd) && !known.mark.isIn(log))
+            .ifPresent(log -> scheduler.scheduleOnce("early-ack-mark", () -> known.mark.put(log)));
     }
 
     private List<String> topics(Predicate<Written> filter) {
@@ -231,14 +269,15 @@ public final class EarlyAcks implements MetadataPublisher {
     }
 
     private static boolean isExposed(Map.Entry<Partition, Written> entry) {
-        return entry.getKey().isLeader() && isAboveHighWatermark(entry.getKey(), entry.getValue().end);
+        return isAboveHighWatermark(entry.getKey(), entry.getValue().end);
     }
 
-    /** The followers that lack a record before this offset. */
+    /** The followers that lack a record before this offset. Only a leader knows them, so others name every replica. */
     private static List<Integer> lacking(Partition partition, long end) {
         long needed = unreplicatedEnd(partition, end);
         return needed == 0 ? List.of() : partition.assignmentState().replicas().stream()
-            .filter(id -> partition.getReplica(id).exists(replica -> replica.stateSnapshot().logEndOffset() < needed))
+            .filter(id -> !partition.isLeader()
+                || partition.getReplica(id).exists(replica -> replica.stateSnapshot().logEndOffset() < needed))
             .sorted().toList();
     }
 
@@ -248,15 +287,20 @@ public final class EarlyAcks implements MetadataPublisher {
 
     /** The end of a write, as far as the log has not been truncated since, or 0 if the high watermark covers it. */
     private static long unreplicatedEnd(Partition partition, long end) {
-        Option<UnifiedLog> log = partition.log();
+        Optional<UnifiedLog> log = log(partition);
         long kept = log.isEmpty() ? 0 : Math.min(end, log.get().logEndOffset());
-        return log.isDefined() && kept > log.get().highWatermark() ? kept : 0;
+        return log.isPresent() && kept > log.get().highWatermark() ? kept : 0;
+    }
+
+    private static Optional<UnifiedLog> log(Partition partition) {
+        return OptionConverters.toJava(partition.log());
     }
 
     /** The controller has accepted the last heartbeat. */
     public synchronized void answered(BrokerHeartbeatResponseData response) {
         AckAnswer answer = AckAnswer.in(response);
         host.controller.setUncleanByDefault(answer.isUnclean());
+        sessionMs = answer.sessionMs();
         if (!hasPromised && requiredOffset == NEVER) {
             requiredOffset = answer.offset();
         }

@@ -64,8 +64,9 @@ public final class DrainVerb implements Verb {
             .help("The file that records the drained brokers and the original replica order for --undo "
                 + "(default: drain-CLUSTER_ID.json in the current directory).");
         parser.addArgument("--force").action(Arguments.storeTrue())
-            .help("Discard the records that the named brokers have acknowledged with acks=1 and cannot replicate. Also "
-                + "needed at rackspan.version 1, where a move can lose those of acks=min.insync.replicas.");
+            .help("Discard the records that the named brokers have acknowledged with acks=1 and cannot replicate, but "
+                + "not with --undo. Also needed at rackspan.version 1, where a move can lose those of "
+                + "acks=min.insync.replicas.");
     }
 
     @Override

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.rackspan.partition.acks;
+
+import org.apache.kafka.storage.internals.log.UnifiedLog;
+
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+import java.io.File;
+import java.io.IOException;
+
+/**
+ * An empty file in the directory of a log whose records were acknowledged early. After a restart, all records above
+ * that log's high watermark count as acknowledged. Other logs hold nothing back, whatever they have not replicated.
+ *
+ * <p>The file is not flushed, like the records. Only a start removes it, so no write can race with the removal.
+ */
+final class EarlyAckMark {
+
+    static final String FILE_NAME = "rackspan-early-acks";
+
+    private static final Logger LOG = LoggerFactory.getLogger(EarlyAckMark.class);
+
+    private volatile File directory;
+
+    /** False at first, and after the log has moved to another directory. */
+    boolean isIn(UnifiedLog log) {
+        return log.dir().equals(directory);
+    }
+
+    void put(UnifiedLog log) {
+        if (!isIn(log)) {
+            File target = log.dir();
+            try {
+                new File(target, FILE_NAME).createNewFile();
+            } catch (IOException e) {
+                LOG.warn("Cannot create {} in {}: {}. After a restart of this broker, a move of that leader can lose "
+                    + "records that were acknowledged with acks=1.", FILE_NAME, target, e.toString());
+            }
+            directory = target;
+        }
+    }
+
+    /** True if the previous process may have acknowledged an unreplicated record. Otherwise the file is removed. */
+    static boolean inherit(UnifiedLog log) {
+        File file = new File(log.dir(), FILE_NAME);
+        return file.exists() && (log.logEndOffset() > log.highWatermark() || !file.delete());
+    }
+}
