@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mockito.Mockito;
 
 import java.io.File;
 import java.util.List;
@@ -139,6 +140,8 @@ final class EarlyAcksTest extends StalledFollowerTest {
         broker.publish(broker.electing(-1));
         broker.time.sleep(10 * EarlyAcks.MEMORY_MS);
         assertEquals(List.of(List.of(1, 2, 3)), lackingWhenAsked());
+        broker.publish(broker.electing(2));
+        assertTrue(report().allowsFailover(), "the high watermark of an idle follower can stay behind");
     }
 
     private List<List<Integer>> lackingWhenAsked() {
@@ -179,7 +182,7 @@ final class EarlyAcksTest extends StalledFollowerTest {
         broker.produce(1);
         var log = broker.partition().localLogOrException();
         assertTrue(new File(log.dir(), EarlyAckMark.FILE_NAME).delete());
-        log.renameDir(log.dir().getName() + "0", true);
+        broker.partition().setLog(Mockito.spy(log), false); // After a move there and back, the copy has the same path.
         report();
         broker.time.sleep(1);
         restart();

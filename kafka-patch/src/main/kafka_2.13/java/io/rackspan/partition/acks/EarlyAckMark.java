@@ -21,23 +21,22 @@ final class EarlyAckMark {
 
     private static final Logger LOG = LoggerFactory.getLogger(EarlyAckMark.class);
 
-    private volatile File directory;
+    private volatile UnifiedLog marked;
 
-    /** False at first, and after the log has moved to another directory. */
+    /** False at first, and for the copy that replaces a log when it moves to another directory. */
     boolean isIn(UnifiedLog log) {
-        return log.dir().equals(directory);
+        return log == marked;
     }
 
     void put(UnifiedLog log) {
         if (!isIn(log)) {
-            File target = log.dir();
             try {
-                new File(target, FILE_NAME).createNewFile();
+                new File(log.dir(), FILE_NAME).createNewFile();
             } catch (IOException e) {
                 LOG.warn("Cannot create {} in {}: {}. After a restart of this broker, a move of that leader can lose "
-                    + "records that were acknowledged with acks=1.", FILE_NAME, target, e.toString());
+                    + "records that were acknowledged with acks=1.", FILE_NAME, log.dir(), e.toString());
             }
-            directory = target;
+            marked = log;
         }
     }
 

@@ -39,6 +39,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
+import scala.Option;
 import scala.Tuple2;
 import scala.jdk.javaapi.OptionConverters;
 
@@ -52,8 +53,8 @@ import scala.jdk.javaapi.OptionConverters;
  * Without a promise, planned moves still rely on the absence of acknowledged writes. The first one then waits in the
  * same way, for at most a session. A broker without an answer for that long has failed, or no controller is active.
  *
- * <p>A write counts until the high watermark covers it, also while this broker does not lead, because it may be elected
- * again. An {@link EarlyAckMark} extends that to the next process.
+ * <p>A write counts until the high watermark covers it or another broker leads. Without a leader, this broker may be
+ * elected again. An {@link EarlyAckMark} extends that to the next process.
  *
  * <p>Thread-safe. Nothing that is called under the monitor takes a partition's lock, which a hung disk can block.
  */
@@ -285,11 +286,17 @@ public final class EarlyAcks implements MetadataPublisher {
         return unreplicatedEnd(partition, end) > 0;
     }
 
-    /** The end of a write, as far as the log has not been truncated since, or 0 if the high watermark covers it. */
+    /** The end of a write, as far as the log has not been truncated since, or 0 if it no longer counts. */
     private static long unreplicatedEnd(Partition partition, long end) {
-        Optional<UnifiedLog> log = log(partition);
+        Optional<UnifiedLog> log = hasOtherLeader(partition) ? Optional.empty() : log(partition);
         long kept = log.isEmpty() ? 0 : Math.min(end, log.get().logEndOffset());
         return log.isPresent() && kept > log.get().highWatermark() ? kept : 0;
+    }
+
+    /** False if the leader changes meanwhile. */
+    private static boolean hasOtherLeader(Partition partition) {
+        Option<Object> leader = partition.leaderReplicaIdOpt();
+        return leader.exists(id -> (int) id >= 0) && !partition.isLeader() && leader == partition.leaderReplicaIdOpt();
     }
 
     private static Optional<UnifiedLog> log(Partition partition) {
