@@ -19,10 +19,11 @@ UNCLEAN = {"unclean_leader_election_enable": "true"}
 
 
 class DeletedRecords(RackTest):
-    """Broker 3 is down during the deletions. Brokers 1 and 2 crash as soon as DeleteRecords has returned."""
-
     def test_a_replica_that_missed_the_deletion_is_elected(self) -> None:
-        """It leads as a member of the ELR, by an unclean election, and with the longest log."""
+        """Broker 3 is down during the deletions. Brokers 1 and 2 crash as soon as DeleteRecords has returned.
+
+        Broker 3 then leads as a member of the ELR, by an unclean election, and with the longest log.
+        """
         with tempfile.TemporaryDirectory(prefix="rackspan-tiered-") as store:
             settings = {**tiered_settings(store), **NO_CHECKPOINT}
             with self.racks(self.spec("a:1,b:1,c:1", settings=settings), outages.ALLOWED, shared=False) as kafka:
@@ -56,6 +57,15 @@ class DeletedRecords(RackTest):
                 outages.wait_leaders(kafka, *logs)
                 values.expect_logs(kafka, logs)
                 kafka.kafka.start("c1")
+
+    def test_a_follower_is_fenced_while_the_deletion_waits(self) -> None:
+        with self.racks(self.spec("a:1,b:1"), outages.ALLOWED, shared=False) as kafka:
+            self.topics(kafka).create("pair", [[1, 2]], min_insync_replicas=1)
+            written = values.write(kafka, "pair", "record", RECORDS)
+            kafka.kafka.kill("b1")
+            values.delete(kafka, {"pair": DELETED})
+            kafka.kafka.start("b1")
+            values.expect_logs(kafka, {"pair": written[DELETED:]})
 
     def _write(self, kafka: KafkaRacks) -> dict[str, list[str]]:
         topics = self.topics(kafka)
