@@ -1,7 +1,7 @@
 """One evaluated run: load on a topic of its own, faults, healing, and everything read back for the checker."""
 
 from collections.abc import Callable, Sequence
-from contextlib import ExitStack, nullcontext, suppress
+from contextlib import ExitStack
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -109,7 +109,7 @@ def run_cycle(
                     commits(*producers)
             except WaitTimeout as e:
                 stall = e
-            with suppress(RackspanError) if stall else nullcontext():
+            try:
                 load.stop()
                 with progress.step("replicas read"):
                     for topic, cleanup in zip(names, _CLEANUPS, strict=False):
@@ -118,11 +118,15 @@ def run_cycle(
                     load.read_back(name, cluster, "read_committed")
                     if saturation:
                         load.read_back(cleaned_topics(name)[1], cluster, "read_committed")
+            except RackspanError as e:
+                if stall is None:
+                    raise
+                progress.note(f"after the stall, not everything could be read: {e.what}")
         note_disk_checks(run, name, kept)
         with progress.step("metadata log read"):
             read_timeline(cluster, run, names)
-    if stall:
-        raise WritesStalled(stall, run.path)
+        if stall:
+            raise WritesStalled(stall, run.path)
     return run.path
 
 

@@ -4,6 +4,7 @@ import pytest
 
 from harness.common.errors import Exit, RackspanError
 from harness.common.wait import WaitTimeout
+from harness.run_folder.run_folder import read_manifest
 from harness.soak import cycle
 from harness.soak.checker_process import CheckerProcess
 from harness.soak.run import run_soak
@@ -23,6 +24,7 @@ def test_a_loss_is_reported_instead_of_the_stall(monkeypatch, tmp_path, counts):
         raise WaitTimeout("two commits", 120, 1, None, None, "look")
 
     def with_counts(self, run):
+        assert "two commits" in read_manifest(run)["failure"]
         checked.append(verdict(self, run))
         return checked[-1] | ({"verdict": "anomalies", "counts": counts} if counts else {})
 
