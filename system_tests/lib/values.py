@@ -1,6 +1,7 @@
 """Small text records in partition 0 of a topic, for tests that compare whole logs, and filler records."""
 
 import shlex
+from collections.abc import Sequence
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Message, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
@@ -18,28 +19,30 @@ def write(
 
     Records with a key are not idempotent, because compaction would keep an empty batch for their producer.
     """
-    errors: list[KafkaError | None] = []
-    settings = {"acks": acks, "enable.idempotence": acks == "all" and key is None, "batch.num.messages": 1}
-    producer = Producer({"bootstrap.servers": kafka.bootstrap, "log_level": 0, **settings})
     values = [f"{tag}-{number}" for number in range(count)]
-    for value in values:
-        producer.produce(topic, value, key, partition=0, on_delivery=lambda error, _: errors.append(error))
-    producer.flush(SECONDS)
-    assert errors == [None] * count, f"{topic}: {errors}"
+    _send(kafka, topic, [(key, value, 0) for value in values], acks, is_idempotent=acks == "all" and key is None)
     return values
 
 
 def fill(kafka: KafkaRacks, topic: str, count: int, size: int, partitions: int = 1, *, acks: str = "all") -> int:
     """Writes records of one batch each, and returns their size. Every second one has the same key."""
-    errors: list[KafkaError | None] = []
-    settings = {"acks": acks, "enable.idempotence": acks == "all", "batch.num.messages": 1}
-    producer = Producer({"bootstrap.servers": kafka.bootstrap, "log_level": 0, **settings})
-    for number in range(count):
-        key = f"{number if number % 2 else 0:06}"
-        producer.produce(topic, bytes(size), key, number % partitions, on_delivery=lambda e, _: errors.append(e))
-    producer.flush(SECONDS)
-    assert errors == [None] * count, f"{topic}: {len(errors)} of {count} responses, errors: {set(errors)}"
+    value = "\0" * size
+    records = [(f"{number if number % 2 else 0:06}", value, number % partitions) for number in range(count)]
+    _send(kafka, topic, records, acks, is_idempotent=acks == "all")
     return count * size
+
+
+def _send(
+    kafka: KafkaRacks, topic: str, records: Sequence[tuple[str | None, str, int]], acks: str, *, is_idempotent: bool
+) -> None:
+    """Writes each key and value to its partition in a batch of its own."""
+    errors: list[KafkaError | None] = []
+    settings = {"acks": acks, "enable.idempotence": is_idempotent, "batch.num.messages": 1}
+    producer = Producer({"bootstrap.servers": kafka.bootstrap, "log_level": 0, **settings})
+    for key, value, partition in records:
+        producer.produce(topic, value, key, partition, on_delivery=lambda error, _: errors.append(error))
+    producer.flush(SECONDS)
+    assert errors == [None] * len(records), f"{topic}: {len(errors)} of {len(records)} responses, errors: {set(errors)}"
 
 
 def read(kafka: KafkaRacks, topic: str) -> list[str]:
