@@ -190,6 +190,19 @@ final class EarlyAcksTest extends StalledFollowerTest {
     }
 
     @Test
+    void writesWaitForReplicationUntilTheMarkExists() {
+        var log = Mockito.spy(broker.partition().localLogOrException());
+        File missing = new File(log.dir(), "missing");
+        broker.produce(-1);
+        Mockito.doReturn(missing).when(log).dir();
+        broker.partition().setLog(log, false);
+        assertEquals(false, acks.check(broker.partition(), broker.logEnd())._1());
+        assertTrue(missing.mkdir());
+        assertEquals(true, acks.check(broker.partition(), broker.logEnd())._1());
+        assertTrue(new File(missing, EarlyAckMark.FILE_NAME).exists());
+    }
+
+    @Test
     void safeWritesKeepThePromise() {
         report();
         broker.produce(-1);

@@ -22,21 +22,27 @@ final class EarlyAckMark {
     private static final Logger LOG = LoggerFactory.getLogger(EarlyAckMark.class);
 
     private volatile UnifiedLog marked;
+    private volatile boolean hasWarned;
 
     /** False at first, and for the copy that replaces a log when it moves to another directory. */
     boolean isIn(UnifiedLog log) {
         return log == marked;
     }
 
-    void put(UnifiedLog log) {
-        if (!isIn(log)) {
-            try {
-                new File(log.dir(), FILE_NAME).createNewFile();
-            } catch (IOException e) {
-                LOG.warn("Cannot create {} in {}: {}. After a restart of this broker, a move of that leader can lose "
-                    + "records that were acknowledged with acks=1.", FILE_NAME, log.dir(), e.toString());
-            }
+    /** Returns false if the file cannot be created. */
+    boolean put(UnifiedLog log) {
+        try {
+            new File(log.dir(), FILE_NAME).createNewFile();
             marked = log;
+            return true;
+        } catch (IOException e) {
+            if (!hasWarned) {
+                hasWarned = true;
+                LOG.warn("Cannot create {} in {}: {}. Writes with acks=1 to that partition wait for replication until "
+                    + "it can be created. Check the directory's free space and inodes.", FILE_NAME, log.dir(),
+                    e.toString());
+            }
+            return false;
         }
     }
 

@@ -188,10 +188,9 @@ public final class EarlyAcks implements MetadataPublisher {
             }
         }
         // Also for a write that waits, so that the thread of its append does it, which a hung disk blocks anyway.
-        if (reports()) {
-            log(partition).ifPresent(known.mark::put);
-        }
-        return isOpen;
+        boolean isMarked = log(partition).map(log -> known.mark.isIn(log) || !reports() || known.mark.put(log))
+            .orElse(false);
+        return isOpen && isMarked;
     }
 
     private boolean reports() {
