@@ -1,21 +1,22 @@
 """States in which a tool or a response could wrongly say that all is well."""
 
-from confluent_kafka import KafkaError, KafkaException, Producer, TopicPartition
+from confluent_kafka import KafkaError, KafkaException, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from harness.common.wait import wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
 from harness.recording.log_errors import Allowed
-from system_tests.lib import expect, outages
+from system_tests.lib import expect, outages, values
 from system_tests.lib.base import PATIENT, RackTest
 from system_tests.lib.kafka_racks import ask
 
 UNCLEAN = "unclean.leader.election.enable"
+INDEX_BYTES = "log.index.size.max.bytes"
 MIB = 1 << 20
 SECONDS = 90
 GIVEN_UP = Allowed(
     "ERROR .*Unexpected error occurred while processing data for partition large-0",
-    "a batch exceeds the segment size of broker 3",
+    "the indexes of broker 3 have no room for an entry",
 )
 
 
@@ -23,9 +24,8 @@ class FalseAnswers(RackTest):
     """Three racks of one broker."""
 
     def test_each_risk_is_named(self) -> None:
-        """Only the controller's file allows unclean elections, and only that of broker 3 has small segments."""
-        nodes = {"c1": {"settings": {"log.segment.bytes": MIB}}}
-        spec = self.spec("a:1,b:1,c:1", settings=PATIENT, controller={UNCLEAN: "true"}, nodes=nodes)
+        """Only the controller's file allows unclean elections."""
+        spec = self.spec("a:1,b:1,c:1", settings=PATIENT, controller={UNCLEAN: "true"})
         with self.racks(spec, [*outages.ALLOWED, GIVEN_UP], shared=False) as kafka:
             self.topics(kafka).create("orders", [[1, 2, 3]], **outages.TWO_RACKS)
             self.unclean_elections(kafka)
@@ -45,18 +45,19 @@ class FalseAnswers(RackTest):
         assert ask(kafka, "audit")[0] == 0
 
     def failed_replica(self, kafka: KafkaRacks) -> None:
-        """The fetcher of broker 3 gives up a partition."""
+        """The fetcher of broker 3 gives up a partition, because it cannot open the indexes of a new segment."""
         topics = self.topics(kafka)
-        topics.create("large", [[1, 3]], max_message_bytes=3 * MIB, min_insync_replicas=1)
-        producer = Producer({"bootstrap.servers": kafka.bootstrap, "message.max.bytes": 3 * MIB, "acks": 1})
-        producer.produce("large", bytes(2 * MIB))
-        assert producer.flush(SECONDS) == 0
+        topics.create("large", [[1, 3]], segment_bytes=MIB, min_insync_replicas=1)
+        kafka.wait_in_sync("large", {1, 3}, SECONDS)
+        topics.set_broker(3, INDEX_BYTES, 4)
+        values.fill(kafka, "large", 4, 600_000, acks="1")
         kafka.wait_in_sync("large", {1}, SECONDS)
         code, answer = ask(kafka, "status")
         texts = [each["text"] for each in answer["warnings"] if each["kind"] == "failed-replica"]
         assert code == 1 and len(texts) == 1, answer
-        assert "Broker 3 has stopped copying large-0" in texts[0] and "RecordBatchTooLarge" in texts[0], texts
+        assert "Broker 3 has stopped copying large-0" in texts[0] and "Invalid max index size" in texts[0], texts
         topics.delete("large")
+        topics.set_broker(3, INDEX_BYTES, MIB)
 
     def unrecorded_deletion(self, kafka: KafkaRacks) -> None:
         """Broker 3 is down, so only the controller can keep the deletion for it."""
