@@ -52,7 +52,7 @@ ELSEWHERE = {
     "./rackspan soak --against stock --seed 1": "differential campaign",
     "./rackspan soak --relay --cycles 1 --seed 1 --faults relay": "relay soak 2+2",
     "./rackspan bench scorecard --seed 1": "scorecard",
-    "./rackspan bench flush-price --seed 1 --rounds 4 --warmup 25": "scorecard, of which it is a section",
+    "./rackspan bench flush-price --seed 1 --rounds 4 --warmup 60": "scorecard, of which it is a section",
     "./rackspan bench cpu-time --seed 1": "test_bench.py has a campaign that is over sooner",
     "./rackspan bench headline --seed 1 --warmup 120": "scorecard, whose sections have the same loads",
     "./rackspan verify-stock --pipelining LogAppendTimeTest": "test_pipelining.py",
