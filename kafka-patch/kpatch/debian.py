@@ -121,7 +121,7 @@ def _files(up: upstream.Upstream, folder: Path, bill: Path, root: Path) -> None:
     documents.mkdir(parents=True)
     shutil.copyfile(SOURCES / "README.Debian", documents / "README.Debian")
     (documents / "copyright").write_text(_copyright(up, folder))
-    (documents / "changelog.Debian.gz").write_bytes(gzip.compress(_changelog(up).encode(), mtime=0))
+    (documents / "changelog.Debian.gz").write_bytes(gzip.compress(_changelog(up).encode(), 9, mtime=0))
     for source, place in (
         (f"{PACKAGE}.service", f"usr/lib/systemd/system/{PACKAGE}.service"),
         (f"{PACKAGE}.default", f"etc/default/{PACKAGE}"),
