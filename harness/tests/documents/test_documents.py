@@ -65,6 +65,7 @@ ELSEWHERE = {
     "./rackspan bench campaigns/near-far.yaml": "test_bench.py has a campaign that is over sooner",
     "./rackspan report --into docs/results/counts/performance/report.md": "test_report_command.py",
     "./rackspan test system_tests/third_party_clients": "acks system tests",
+    "./rackspan test system_tests/suites/stages/recovery.yml": "recovery tests",
     "./rackspan test system_tests/suites/smoke.yml": "system tests and main job; test_ducktape_support.py",
     ".venv/bin/python -m harness.distribution.manifests": "test_chart.py compares its result with the files",
     ".venv/bin/python -m system_tests.labs.systemd_stage": "systemd",
