@@ -27,11 +27,10 @@ _BESIDE_STOCK = "default_test.py"
 SYSTEM_TESTS = "system tests"  # those that a user names
 ACKS_TESTS = "acks system tests"
 RACK_TESTS = "rack system tests"
-SELECTED_TESTS = "selected system tests"
 # The stages of --safety and those that the shards divide, with their suites in system_tests/suites/stages.
 SAFETY_STAGES = {
     "recovery tests": "recovery",
-    SELECTED_TESTS: "selected",
+    "selected system tests": "selected",
     "replication tests": "replication",
     "failover and upgrade tests": "failover",
 }

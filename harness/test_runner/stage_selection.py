@@ -15,9 +15,9 @@ _USED_BY_ALL = ("rackspan", "pyproject.toml", "requirements.lock", "harness/test
 
 
 def safety_stages(folder: Path, third: int | None = None) -> list[ListedStage]:
-    """The stages of --safety. Every third has all of the selected tests."""
+    """The stages of --safety, or a third of the tests of each."""
     stages = stage_list.select(stage_list.all_stages(folder, full=False), stage_list.SAFETY_STAGES, full=False)
-    return [item if third is None or item.name == stage_list.SELECTED_TESTS else _third(item, third) for item in stages]
+    return stages if third is None else [_third(item, third) for item in stages]
 
 
 def _third(stage: ListedStage, third: int) -> ListedStage:

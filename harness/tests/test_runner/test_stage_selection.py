@@ -24,7 +24,6 @@ from harness.test_runner.stage_list import (
     ACKS_TESTS,
     RACK_TESTS,
     SAFETY_STAGES,
-    SELECTED_TESTS,
     all_stages,
     files_of,
     suite_of,
@@ -53,10 +52,9 @@ def test_consecutive_days_run_each_test_of_the_shards_in_one_third():
     assert Shard(2, 3).options == ("--subset=33", "--subsets=48")
 
 
-def test_a_third_of_safety_keeps_all_selected_tests():
-    commands = {stage.name: list(stage.command()) for stage in safety_stages(Path(), 2)}
-    assert commands.pop(SELECTED_TESTS)[-1] == "system_tests/suites/stages/selected.yml"
-    assert [command[-2:] for command in commands.values()] == [["--subset=1", "--subsets=3"]] * 3
+def test_a_third_of_safety_divides_each_stage():
+    options = {stage.name: list(stage.command())[-2:] for stage in safety_stages(Path(), 2)}
+    assert options == {name: ["--subset=1", "--subsets=3"] for name in SAFETY_STAGES}
 
 
 def git(folder, *arguments):
@@ -126,7 +124,7 @@ def test_safety_runs_the_tests_of_recovery_replication_and_failover():
 
 def test_safety_runs_a_test_of_disks_of_two_sites_and_of_an_earlier_release():
     for subject in ("/disks/", "/sites/", "/release_test.py"):
-        assert any(subject in test for test in symbols_in(suite_of(SELECTED_TESTS))), subject
+        assert any(subject in test for test in symbols_in(suite_of("selected system tests"))), subject
 
 
 def test_every_stage_but_the_installations_has_a_turn_in_ci():
