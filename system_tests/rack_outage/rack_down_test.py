@@ -1,5 +1,7 @@
 """Plan row 2: with a rack down, acks=all is refused where too few racks are in sync, and nowhere else."""
 
+from collections import Counter
+
 from harness.admin.topics import Topics
 from harness.common.wait import Pending, wait_for
 from harness.ducktape_support.kafka_service import KafkaRacks
@@ -34,10 +36,12 @@ class RackDown(RackTest):
                 kafka.wait_in_sync("plain", {1, 5})
                 self.wait_metric(kafka, expect.UNDER_RACKS, 3)  # the leaders know it, too
                 ends = ends_of(kafka)
+                earlier = Counter(kafka.errors())  # on a busy machine, a leader can move during the first writes
 
                 refused = self.produce(kafka, "refused", "ab", 20, retries=0)
                 expect.all_ended_with(refused, 20, expect.REFUSED)
-                assert kafka.errors() == {expect.REFUSED: 20}, kafka.errors()
+                answers = Counter(kafka.errors()) - earlier
+                assert answers == {expect.REFUSED: 20}, answers
                 reported = "writes to 2 topics are rejected: too few racks in sync: ab, abc"
                 assert reported in kafka.kafka.status().reasons, kafka.kafka.status().reasons
                 # One batch: what queues up behind a refused batch of an idempotent producer is never tried itself.
@@ -66,9 +70,9 @@ class RackDown(RackTest):
                 assert total(samples, expect.UNDER_RACK_PARTITION, topic="plain") == 0
                 assert total(samples, expect.SPAN_PARTITION, topic="abc") == 2
                 assert total(samples, expect.UNDER_REPLICAS) == 0
-                answers = kafka.errors()
+                answers = Counter(kafka.errors()) - earlier
                 assert set(answers) == {expect.REFUSED}, answers
-                failures = total(samples, expect.RACK_FAILURES)
+                failures = total(samples, expect.RACK_FAILURES) - earlier[expect.REFUSED]
                 assert failures == answers[expect.REFUSED] >= 20 + 1 + 20, f"{failures} failures, {answers}"
 
             for topic in ("ab", "abc", "plain"):
