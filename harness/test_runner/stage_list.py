@@ -39,7 +39,7 @@ SHARDED_STAGES = {ACKS_TESTS: "acks", RACK_TESTS: "racks"}
 SHORT = ("--rounds", "2", "--block", "2", "--warmup", "2", "--jvm", "quick")
 CAMPAIGN = 6 * 3600.0  # seconds that a long stage may take on a busy machine
 # These compare timings, or require an ISR that brokers do not keep when they are starved of CPU.
-ALONE = ("differential campaign", "scorecard", "two-site drill", "Kubernetes", "systemd")
+ALONE = ("differential campaign", "scorecard", "two-site drill", "relay soak 2+2+2", "Kubernetes", "systemd")
 CLEAN_ROOT = "package in a clean root"
 COMPILED = "tool chain and reproducible build"
 EMPTY_MACHINE = "harness.tests.empty_machine"
