@@ -1,5 +1,6 @@
 """A soak with the relay on: its options, its faults, its counters and its report."""
 
+import threading
 from collections import Counter
 from pathlib import Path
 from types import SimpleNamespace
@@ -73,7 +74,7 @@ def test_the_counters_continue_across_a_restart_and_a_silent_broker(monkeypatch:
 def test_a_fault_waits_for_new_copies_and_for_slow_metrics(monkeypatch: pytest.MonkeyPatch) -> None:
     nodes = [SimpleNamespace(name=name, node=SimpleNamespace(rack=name[0])) for name in ("a1", "a2", "b1")]
     cluster = SimpleNamespace(select=lambda _: nodes, backend=SimpleNamespace(enter=lambda: None))
-    answers: dict[str, list[int | None]] = {"a1": [None, 0, 5], "a2": [900, 900]}
+    answers: dict[str, list[int | None]] = {"a1": [None, 0, 5], "a2": [900, 900, 900]}
 
     def meters(node: SimpleNamespace) -> Counter[str]:
         if (copied := answers[node.name].pop(0)) is None:
@@ -82,6 +83,21 @@ def test_a_fault_waits_for_new_copies_and_for_slow_metrics(monkeypatch: pytest.M
 
     monkeypatch.setattr(relay, "_meters", meters)
     assert relay.busiest_relay(cast(Any, cluster), "a") == "a2"
+
+
+def test_a_slow_broker_does_not_delay_the_request_to_the_next(monkeypatch):
+    running = (Process(1, 1), ProcessState.RUNNING)
+    nodes = [SimpleNamespace(name=name, node=SimpleNamespace(rack="a"), look=lambda: running) for name in ("a1", "a2")]
+    cluster = SimpleNamespace(select=lambda _: nodes, backend=SimpleNamespace(enter=lambda: None))
+    both_asked, answers = threading.Barrier(2), {"a1": [7, 7, 7], "a2": [10, 20, 30]}
+
+    def meters(node):
+        both_asked.wait(10)
+        return Counter({"": answers[node.name].pop(0)})
+
+    monkeypatch.setattr(relay, "_meters", meters)
+    assert relay.RelayCounters(cast(Any, cluster)).take()["bytes"] == 17
+    assert relay.busiest_relay(cast(Any, cluster), "a") == "a1"
 
 
 def stored(folder: Path, *copied: int) -> Soak:
