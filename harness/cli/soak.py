@@ -21,6 +21,7 @@ from harness.common.paths import output_root
 from harness.distribution.locate import find
 from harness.spec.cluster_spec import parse
 from harness.spec.links import bits
+from harness.spec.profiles import Profile
 from harness.spec.rackspan_level import at_level, formatted_level
 lazy from harness.faults.file_system import require_mountable
 lazy from harness.soak.checker_process import LOG_SIGNATURE
@@ -177,6 +178,9 @@ def soak(
             help="Let followers copy from a replica in their own rack, and add the faults that --faults calls relay.",
         ),
     ] = False,
+    profile: Annotated[
+        Profile, typer.Option(help="Timeouts that detect faults: short ones, or Kafka's defaults for a busy machine.")
+    ] = "fast-failover",
 ) -> None:
     """Run cycles of load and faults, read every replica after each cycle, and check for lost acknowledged records."""
 
@@ -195,7 +199,13 @@ def soak(
     seed = random.SystemRandom().randrange(1 << 31) if seed is None else seed
     if racks is None:
         racks = RELAY_RACKS if relay else RACKS
-    data = {"name": "soak", "distribution": distribution, "racks": racks, "controllers": controllers}
+    data = {
+        "name": "soak",
+        "distribution": distribution,
+        "racks": racks,
+        "controllers": controllers,
+        "profile": profile,
+    }
     if level not in (None, 1, 2, 3, 4):
         raise usage_error(f"invalid level {level}", observed=f"--level {level}", do="choose 1, 2, 3 or 4")
     if against is not None:

@@ -72,6 +72,7 @@ def run_soak(
     options: dict[str, Any] = {"seed": seed, "min_racks": min_racks, "rate": rate, "faults_per_cycle": faults_per_cycle}
     saturation = saturation or Saturation()
     strain = {"disks": ",".join(file_systems), "saturate": saturation.share, "bandwidth": saturation.bandwidth}
+    strain["profile"] = "" if spec.profile == "fast-failover" else spec.profile
     strain["directories"] = spec.disks.count if spec.disks.count > 1 else 0
     options |= {name: value for name, value in strain.items() if value} | ({"relay": "on"} if relay else {})
     spec = for_relay(spec) if relay else spec

@@ -49,11 +49,13 @@ def test_a_soak_is_continued(tmp_path: Path) -> None:
 
 def test_a_soak_is_not_continued_with_another_checker_build_or_cluster(tmp_path: Path) -> None:
     part(tmp_path, 1, level=2, build="0", racks="a:3", controllers=3)
-    outcome = CliRunner().invoke(app, ["soak", "--seed", "5", "--level", "1", "--first", "2", "--out", str(tmp_path)])
+    options = ["--seed", "5", "--level", "1", "--profile", "kafka-defaults", "--first", "2"]
+    outcome = CliRunner().invoke(app, ["soak", *options, "--out", str(tmp_path)])
     assert isinstance(outcome.exception, RackspanError) and outcome.exception.code == Exit.USAGE
     others = outcome.exception.observed.split("; ")
     assert f"checker 'abc', not '{checker_version()}'" in others
     assert {"level 2, not 1", "racks 'a:3', not 'q:0,a:1,b:1,c:1'", "controllers 3, not 1"} <= set(others)
+    assert "profile None, not 'kafka-defaults'" in others
     assert any(re.fullmatch("build '0', not '[0-9a-f]{12}'", other) for other in others)
 
 
