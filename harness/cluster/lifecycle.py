@@ -12,7 +12,7 @@ from harness.cluster import cluster_folders, node_operations, security, storage
 from harness.cluster.cluster_folders import alone, names
 from harness.cluster.disk_image import DiskImage, images, obstacle
 from harness.cluster.dynamic_defaults import ensure_defaults
-from harness.cluster.members import Members
+from harness.cluster.members import Members, each
 from harness.cluster.node import KafkaNode, count_of
 from harness.common.errors import RackspanError, environment_error, usage_error
 from harness.common.only_as_default import ONLY_AS_DEFAULT
@@ -155,10 +155,10 @@ def _begin(members: Members, seconds: float) -> None:
     node_operations.know_jvm(nodes)  # before storage is formatted
     node_operations.make_network(members)
     with members.progress.step(f"storage of {count_of(nodes)} formatted"):
-        members.each(nodes, KafkaNode.write_config)
+        each(nodes, KafkaNode.write_config)
         security.provide(members.folder, members.plan, nodes)
         storage.format_cluster(nodes, members.state.cluster_id, members.state.spec.features)
-        members.each(members.select("brokers"), _create_disks)
+        each(members.select("brokers"), _create_disks)
     members.want(nodes, "running")
     try:
         node_operations.form_quorum(members, seconds)

@@ -25,6 +25,12 @@ from harness.spec.topology import Node, Plan, plan
 Targets = str | Iterable[str]
 
 
+def each[T](chosen: Sequence[KafkaNode], act: Callable[[KafkaNode], T]) -> list[T]:
+    """Does the same to all nodes at once; the first failure is raised when all are done."""
+    with ThreadPoolExecutor(max_workers=max(1, len(chosen))) as pool:
+        return [future.result() for future in [pool.submit(act, n) for n in chosen]]
+
+
 class Members:
     """Nodes of a cluster that exists (its folder holds a state file), and its state file."""
 
@@ -57,11 +63,6 @@ class Members:
         """
         named = fixed([targets] if isinstance(targets, str) else targets, self.plan, self.view)
         return [self.node(n.name) for n in self.plan.select(named)]
-
-    def each[T](self, chosen: Sequence[KafkaNode], act: Callable[[KafkaNode], T]) -> list[T]:
-        """Does the same to all nodes at once; the first failure is raised when all are done."""
-        with ThreadPoolExecutor(max_workers=max(1, len(chosen))) as pool:
-            return [future.result() for future in [pool.submit(act, n) for n in chosen]]
 
     def distribution_of(self, node: Node) -> Distribution:
         """The distribution that a node runs, as it lies on this machine. Raises RackspanError."""

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from harness.backends.base import Backend
 from harness.backends.host import Capability, ProcessState
 from harness.cluster.disk_image import DiskImage, images
-from harness.cluster.members import Members
+from harness.cluster.members import Members, each
 from harness.cluster.node import KafkaNode, count_of, names_of, wait_gone
 from harness.cluster.waits import wait_first_commit, wait_ready
 from harness.common.errors import usage_error
@@ -25,7 +25,7 @@ def start(members: Members, chosen: Sequence[KafkaNode], seconds: float) -> None
                 image.unmount()
             image.mount()
     with members.progress.step(f"{count_of(chosen)} started"):
-        members.each(chosen, KafkaNode.start)
+        each(chosen, KafkaNode.start)
     wait_ready(members, [n.name for n in chosen], seconds)
 
 
@@ -37,7 +37,7 @@ def form_quorum(members: Members, seconds: float) -> None:
     """
     controllers = [node for node in members.all() if node.node.role == "controller"]
     if len(controllers) > 1 and not members.state.spec.has_static_quorum:
-        members.each(controllers, KafkaNode.start)
+        each(controllers, KafkaNode.start)
         wait_first_commit(members, controllers, seconds)
 
 

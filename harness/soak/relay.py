@@ -1,13 +1,12 @@
 """A soak with the relay on: its settings, its counters across restarts, and the broker that relays now."""
 
 from collections import Counter
-from collections.abc import Sequence
-from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
 
 from harness.backends.host import Process, ProcessState
 from harness.cluster.kafka_cluster import KafkaCluster
+from harness.cluster.members import each
 from harness.cluster.node import KafkaNode
 from harness.common.errors import RackspanError, usage_error
 from harness.common.wait import Pending, wait_for
@@ -50,13 +49,17 @@ class RelayCounters:
     def sample(self) -> None:
         """Adds the increase since the last sample. A broker that does not answer is counted by a later one."""
         self._cluster.backend.enter()
-        nodes = self._cluster.select("brokers")
-        looks = {node.name: node.look() for node in nodes}
-        for name, answer in _ask_all([node for node in nodes if looks[node.name][1] is ProcessState.RUNNING]).items():
+        # All at once, because a saturated broker takes many seconds to answer.
+        self._sums = sum(each(self._cluster.select("brokers"), self._increase), self._sums)
+
+    def _increase(self, node: KafkaNode) -> Counter[str]:
+        process, state = node.look()
+        if state is ProcessState.RUNNING:
             with suppress(RackspanError):
-                now, key = answer.result(), (name, looks[name][0])
-                self._sums += now - self._last.get(key, Counter())
-                self._last[key] = now
+                now, before = _meters(node), self._last.get((node.name, process), Counter())
+                self._last[node.name, process] = now
+                return now - before
+        return Counter()
 
     def take(self) -> dict[str, Any]:
         """The bytes that followers have copied from relays since the last call, and their fallbacks by reason."""
@@ -75,17 +78,11 @@ def busiest_relay(cluster: KafkaCluster, rack: str) -> str:
     first: dict[str, int] = {}
 
     def relaying() -> str | Pending:
-        now = {name: answer.result()[_BYTES] for name, answer in _ask_all(nodes).items()}
+        now = dict(each(nodes, lambda node: (node.name, _meters(node)[_BYTES])))
         copied = {name: size - first.setdefault(name, size) for name, size in now.items()}
         return min(copied, key=copied.__getitem__) if any(copied.values()) else Pending("no broker copies from another")
 
     return wait_for(f"a relay in rack {rack} to be used", relaying, _RESUME_SECONDS, every=0.5)
-
-
-def _ask_all(nodes: Sequence[KafkaNode]) -> dict[str, Future[Counter[str]]]:
-    """The finished requests for the meters, by node. They overlap, because a saturated broker takes many seconds."""
-    with ThreadPoolExecutor(max(1, len(nodes))) as pool:
-        return {node.name: pool.submit(_meters, node) for node in nodes}
 
 
 def _meters(node: KafkaNode) -> Counter[str]:
