@@ -179,7 +179,11 @@ def soak(
         ),
     ] = False,
     profile: Annotated[
-        Profile, typer.Option(help="Timeouts that detect faults: short ones, or Kafka's defaults for a busy machine.")
+        Profile,
+        typer.Option(
+            metavar="fast-failover|kafka-defaults",
+            help="Timeouts that detect faults: short ones, or Kafka's defaults for a busy machine.",
+        ),
     ] = "fast-failover",
 ) -> None:
     """Run cycles of load and faults, read every replica after each cycle, and check for lost acknowledged records."""
