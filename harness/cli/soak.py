@@ -181,7 +181,7 @@ def soak(
     profile: Annotated[
         Profile,
         typer.Option(
-            metavar="fast-failover|kafka-defaults",
+            metavar="|".join(get_args(Profile)),
             help="Timeouts that detect faults: short ones, or Kafka's defaults for a busy machine.",
         ),
     ] = "fast-failover",
